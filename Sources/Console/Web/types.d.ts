@@ -172,6 +172,8 @@ type Source = {
   lastPoll?: string;
   stateText: string;
   isHealthy: boolean;
+  only?: string[];
+  access?: 'ignore';
   rollout?: RolloutSummary;
 };
 type Staged = { commit: string; subject: string; author: string };

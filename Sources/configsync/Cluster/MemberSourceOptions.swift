@@ -1,5 +1,6 @@
 import ArgumentParser
 import Compiler
+import ConfigModel
 import ConfigSyncClient
 import Daemon
 import Foundation
@@ -68,9 +69,10 @@ struct MemberSourceOptions: ParsableArguments {
   /// Returns the sources that the member reconciles.
   func sources() throws -> DaemonFile {
     guard sourceConfig.isEmpty else { return try DaemonSettings.read(sourceConfig) }
-    return url.isEmpty
-      ? DaemonFile()
-      : DaemonFile(repository: url, branch: rev ?? formerRev, directory: path, name: nil)
+    guard !url.isEmpty else { return DaemonFile() }
+    var file = DaemonFile(repository: url, branch: rev ?? formerRev, directory: path, name: nil)
+    file.sources[0].scope = try scope.scope() ?? .whole
+    return file
   }
 
   /// Returns a directory that survives the replacement of the data directory, if there can be one.

@@ -113,7 +113,8 @@ extension CommitRow {
     guard entry.applied != nil else { return }
     let origin = ChangeOrigin(of: entry)
     credit(origin.contribution)
-    note = origin.gap ?? entry.applied?.rollbackNote ?? entry.applied?.gapNote
+    let record: CommitRecord? = entry.applied
+    note = record?.scopeNote ?? origin.gap ?? record?.rollbackNote ?? record?.gapNote
   }
 
   /// Adds the message's body, the included commits and the changes of permissions.

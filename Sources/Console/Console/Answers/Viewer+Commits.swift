@@ -1,3 +1,4 @@
+import Daemon
 import RecordModel
 import Records
 import StoreModel
@@ -73,7 +74,12 @@ extension Viewer {
     row.link(to: repositories[entry.source]?.pages)
     if var refusal = entry.refusal {
       guard readsAll(of: entry.source) else { return row }
-      if let repository = repositories[entry.source] { refusal = await repository.quote(refusal) }
+      // Until its first commit, only the reconciler's settings say that a source has a filter.
+      if let repository = repositories[entry.source], repository.source.scope.only.isAll,
+        filter(of: entry.source).isAll
+      {
+        refusal = await repository.quote(refusal)
+      }
       refusal =
         ledger.source(named: entry.source)?.status.redacting(refusal, at: revision) ?? refusal
       (row.findings, row.findingCount) = (

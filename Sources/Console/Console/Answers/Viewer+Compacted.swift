@@ -13,7 +13,8 @@ extension Viewer {
 
   private var history: HistoryReader {
     // The user or the console may have no access to the repository now.
-    HistoryReader(of: records) { files, source in try? await repository(of: source)?.keys(of: files)
+    HistoryReader(of: records) { files, source in
+      try? await repository(of: source)?.keys(of: files, only: filter(of: source))
     }
   }
 

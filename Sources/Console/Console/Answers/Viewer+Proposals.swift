@@ -35,8 +35,12 @@ extension Viewer {
     let (repository, head) = try opened(source?.name)
     let live = try await content(of: key, at: now)
     // The definition of a folder would show the keys in it.
-    guard live != .absent else { return Origins(origins: []) }
-    let origins = try await repository.origins(of: ConfigPath(key: key.text), in: head).map {
+    guard live != .absent, filter(of: repository.name).contains(key: key) else {
+      return Origins(origins: [])
+    }
+    let origins = try await repository.origins(
+      of: ConfigPath(key: key.text), in: head, only: filter(of: repository.name)
+    ).map {
       step in
       Place(
         file: step.span.file, line: step.span.start.line,
@@ -73,6 +77,7 @@ extension Viewer {
       for key in named + named.map({ "/" + $0 }) where try await overlapsSecret(key) {
         throw ConsoleError(.impossible, "Edit secrets in a clone.")
       }
+      for key in named { try checkIsPublished(key) }
       let value: KeyRequest.Value =
         query["copy"].map { .copy(from: $0) } ?? .text(query["value"] ?? "")
       var request = KeyRequest(assignments: [
@@ -87,6 +92,17 @@ extension Viewer {
         in: ledger.source(of: Array(match.1.utf8))?.name)
     }
     return try await rollback(of: commit(String(text.trimmingPrefix("revert:"))).commit)
+  }
+
+  /// - Throws: `ConsoleError` if the filters of the cluster's sources leave a key out.
+  private func checkIsPublished(_ key: String) throws {
+    guard ledger.sources.contains(where: { !$0.status.scope.only.isAll }) else { return }
+    let isPublished: Bool = [key, "/" + key].contains { name in
+      ledger.sources.contains { $0.status.publishes(ConfigPath(key: name)) }
+    }
+    guard !isPublished else { return }
+    throw ConsoleError(
+      .impossible, "No source in this cluster publishes \(oneLine(key, bytes: 200)).")
   }
 
   /// Returns true if the store encrypts a key, the document that it is a field of, or an item of it.

@@ -58,6 +58,10 @@ extension Viewer {
     var stateText: String
     var isHealthy: Bool
     var rollout: RolloutRow?
+    /// The prefixes that the source publishes; nil if it has no filter.
+    var only: [String]?
+    /// `ignore` if the source leaves access.yaml to another one; otherwise nil.
+    var access: String?
   }
 
   /// A thing that waits for a person.
@@ -172,7 +176,8 @@ extension Viewer {
       repository: readsAll(of: source.name) ? source.status.repository : nil,
       branch: source.status.branch, lastPoll: lastPoll,
       stateText: report.summary(of: source.status),
-      isHealthy: report.isWorking(source.status), rollout: source.status.rollout.map(row(of:)))
+      isHealthy: report.isWorking(source.status), rollout: source.status.rollout.map(row(of:)),
+      only: source.status.scope.only.stored, access: source.status.scope.accessSetting)
   }
 
   private func attention(for state: StateRecord, of source: Ledger.Source) async throws -> Attention

@@ -57,6 +57,11 @@ struct Viewer: Sendable {
     readsAll(of: source) ? repositories[source] : nil
   }
 
+  /// Returns the keys that a source publishes. No other value of its repository may be shown.
+  func filter(of source: String) -> KeyFilter {
+    ledger.source(named: source)?.status.scope.only ?? .all
+  }
+
   /// Returns the revision that a request names; the newest one for nil or `live`.
   func revision(_ text: String?) throws -> Int64 {
     guard let text, text != "live" else { return now }

@@ -21,10 +21,11 @@ struct Ledger: Sendable {
     var daemon: String? { status.reconciler }
 
     /// The folder of its keys; all keys before its first commit.
-    var prefix: String { head?.applied?.path.inside ?? "" }
+    let prefix: String
 
     init(_ status: SourceStatus) {
       self.status = status
+      prefix = status.live?.record.withScope(of: status.headRecord).path.inside ?? ""
       head = status.live.map {
         AuditEntry(source: status.name, revision: $0.revision, event: .applied($0.record))
       }
@@ -59,7 +60,8 @@ struct Ledger: Sendable {
     var updated: [Source] = sources.filter { changed?.contains($0.name) == false }
     origin = try await reader.origin()
     for name in names ?? [] {
-      guard let status = try await records.status(of: name) else { continue }
+      guard var status = try await records.status(of: name) else { continue }
+      status.pendingScope = try await records.pendingScope(of: status)
       try await addSecrets(of: status, from: records)
       updated.append(Source(status.afterRestore(in: origin, now: ReconcilerClock.system.now())))
     }
@@ -71,7 +73,9 @@ struct Ledger: Sendable {
   private mutating func checkUnrecordedState(by reader: any StoreReader) async {
     await markAbandonedRollouts(by: reader)
     for (index, source) in sources.enumerated()
-    where source.status.headRecord?.delegated.stored != nil {
+    where source.status.headRecord?.delegated.stored != nil
+      || source.status.headRecord?.released.isEmpty == false
+    {
       var status: SourceStatus = source.status
       status.unclaimed = await RecordReader(reader).unclaimedKeys(
         of: status, among: sources.map(\.status))

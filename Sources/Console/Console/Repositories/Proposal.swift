@@ -22,6 +22,8 @@ struct Proposal: Sendable {
     var live: LiveFiles
     var tip: CommitID
     var merged: CommitID?
+    /// The keys that the source publishes.
+    var only: KeyFilter = .all
 
     var head: CommitID { live.commit }
   }
@@ -55,7 +57,9 @@ struct Proposal: Sendable {
     let (commit, rollback, edit) = try await Proposal.write(
       order, requiringSignatures: requiresSignatures, of: stored, in: repository, cache)
     purpose = try rollback?.purpose(in: repository) ?? edit?.purpose ?? []
-    warnings = rollback?.preview.allWarnings ?? edit?.warnings ?? []
+    warnings =
+      rollback?.preview.allWarnings ?? edit.map { Proposal.warnings(of: $0, only: order.only) }
+      ?? []
     let tree = try repository.tree(of: commit)
     let history: GitConfigSource = GitConfigSource(repository)
     let judged: CommitID = try await history.resolve(commit.text)
@@ -68,7 +72,9 @@ struct Proposal: Sendable {
         judged == order.head ? [] : try await review.judge(judged, on: order.live).diagnostics
       }
     verdict = RefusalRecord(
-      facts: try repository.facts(of: commit), diagnostics: findings, in: tree)
+      facts: try repository.facts(of: commit),
+      diagnostics: findings.map { Proposal.withholdingOtherValues(in: $0, of: commit, for: order) },
+      in: order.only.isAll ? tree : nil)
     commits = try await history.commits(
       reachableFrom: history.resolve((order.merged ?? order.tip).text), butNotFrom: order.head
     )
@@ -99,6 +105,39 @@ struct Proposal: Sendable {
     return paragraphs.compactMap(\.self).joined(separator: "\n\n")
   }
 
+  /// - Throws: `ConsoleError` if an edit sets or copies a key that the source doesn't publish.
+  private static func checkIsOwn(_ request: KeyRequest, only: KeyFilter) throws {
+    for assignment in request.assignments {
+      var keys: [String] = [assignment.key]
+      if case .copy(let origin) = assignment.value { keys.append(origin) }
+      for key in keys where ![key, "/" + key].contains(where: { only.contains(key: $0.utf8) }) {
+        throw ConsoleError(.impossible, "This source doesn't publish \(oneLine(key, bytes: 200)).")
+      }
+    }
+  }
+
+  private static func warnings(of edit: KeyEdit, only: KeyFilter) -> [String] {
+    let others: [ConfigPath] = edit.diff.changes.map(\.key).filter { !only.contains($0) }
+    guard !others.isEmpty else { return edit.warnings }
+    return edit.warnings + [
+      "the edit also changes keys of other sources: " + shortList(of: others.map(\.text))
+    ]
+  }
+
+  /// Returns a diagnostic without its message if that may quote a value outside the source's filter.
+  private static func withholdingOtherValues(
+    in diagnostic: Diagnostic, of commit: CommitID, for order: Order
+  ) -> Diagnostic {
+    guard !order.only.isAll, diagnostic.key.map(order.only.contains) != true,
+      RefusalRecord.substitute(
+        for: diagnostic.message, code: diagnostic.code.rawValue, in: commit, live: order.head,
+        directory: nil) != nil
+    else { return diagnostic }
+    return Diagnostic(
+      diagnostic.code, diagnostic.severity, at: diagnostic.span,
+      "the details may quote another source's values; run 'configsync validate' in a clone")
+  }
+
   private static func write(
     _ order: Order, requiringSignatures requiresSignatures: Bool, of stored: RollbackPlanner.Source,
     in repository: GitRepository, _ cache: CompileCache
@@ -127,9 +166,11 @@ struct Proposal: Sendable {
       return try repository.isAncestor(order.tip, of: other)
         ? (other, nil, nil) : (commit(.merge(other), "Merge \(branch)"), nil, nil)
     case .edit(let request, let reason):
+      try checkIsOwn(request, only: order.only)
       let edit: KeyEdit
       do {
-        edit = try KeyEdit(request, in: repository.tree(of: order.tip), cache: cache)
+        // An edit of a shared file must be checked against all keys.
+        edit = try KeyEdit(request, in: repository.tree(of: order.tip), cache: cache.unfiltered)
       } catch let problem as EditableFile.Problem {
         throw ConsoleError(.impossible, "This edit is not possible: \(problem).")
       }

@@ -4,6 +4,7 @@ import GitSource
 import Operations
 import Reconciler
 import RecordModel
+import Records
 import Synchronization
 
 /// The console's own clone of a source's repository. It does one piece of work at a time.
@@ -50,16 +51,20 @@ actor SourceRepository {
     return known
   }
 
-  func origins(of key: ConfigPath, in files: LiveFiles) async throws -> [Explanation.Step] {
+  /// - Precondition: `only`, the source's filter, matches the key.
+  func origins(of key: ConfigPath, in files: LiveFiles, only: KeyFilter) async throws
+    -> [Explanation.Step]
+  {
     try await inTurn { clone in
       if try !([files.commit] + files.reverts).allSatisfy(clone.repository.holds) {
         _ = try await fetch(clone)
       }
       guard
         let tree: SourceTree = try await FileHistory(
-          of: GitConfigSource(clone.repository), cache: cache
+          of: GitConfigSource(clone.repository), cache: cache.publishing(only: only)
         ).tree(of: files)
       else { return [] }
+      // The files are found by the repository's prefix, which a filter would narrow.
       return explain(key, in: tree, compileValues(tree, cache: cache)).first?.steps ?? []
     }
   }
@@ -79,12 +84,13 @@ actor SourceRepository {
   }
 
   /// Returns the keys of a commit, with their secrets redacted; nil if it no longer compiles.
-  func keys(of files: LiveFiles) async throws -> KeySpace? {
+  func keys(of files: LiveFiles, only: KeyFilter) async throws -> KeySpace? {
     try await inTurn { clone in
       // Only the first use fetches: a commit that a rewrite has removed would not come.
       if known.recent.isEmpty { _ = try await fetch(clone) }
-      return try await FileHistory(of: GitConfigSource(clone.repository), cache: cache).keys(
-        of: files)
+      return try await FileHistory(
+        of: GitConfigSource(clone.repository), cache: cache.publishing(only: only)
+      ).keys(of: files)
     }
   }
 
@@ -97,7 +103,8 @@ actor SourceRepository {
   {
     try await inTurn { clone in
       var order = Proposal.Order(
-        wish: wish, author: author, live: live, tip: try await fetch(clone))
+        wish: wish, author: author, live: live, tip: try await fetch(clone),
+        only: stored.status.scope.only)
       if case .merge(let branch) = wish {
         order.merged = try clone.repository.resolve("refs/heads/" + branch)
       }
@@ -106,7 +113,7 @@ actor SourceRepository {
       if let known, !known.isRollback { return known }
       let made = try await Proposal(
         order, requiringSignatures: source.requiresSignatures, of: stored, in: clone.repository,
-        cache)
+        cache.publishing(only: order.only))
       proposals = (proposals + [made]).suffix(ConsoleLimits.proposals)
       return made
     }

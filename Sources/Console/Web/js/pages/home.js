@@ -121,7 +121,7 @@ function sources(status) {
       status.sources.map((source) =>
         h(
           'tr',
-          h('th', { scope: 'row' }, sourceLink(source.name)),
+          h('th', { scope: 'row' }, sourceLink(source.name), source.only && h('div.dim', source.only.join(', '))),
           h('td', stateOf(source)),
           h('td.subject', source.head ? [commitLink(source.head.commit), ' ', subjectLink(source.head)] : 'No commit'),
           h('td.nowrap.dim', timeAgo(source.head?.time)),

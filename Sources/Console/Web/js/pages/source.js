@@ -29,6 +29,8 @@ function facts(source, sync) {
     'Requested sync': sync && outcome(sync, source),
     Repository: source.repository && h('code', source.repository),
     Branch: source.branch && h('code', source.branch),
+    Only: source.only && h('code', source.only.join(', ')),
+    'access.yaml': source.access && 'Ignored',
     Reconciler: source.daemon ? h('code', source.daemon) : 'Not running',
     'Last poll': timeAgo(source.lastPoll),
     'Live commit': head ? [commitLink(head.commit), ' ', subjectLink(head)] : 'None yet',
