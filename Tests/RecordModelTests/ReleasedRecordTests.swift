@@ -95,4 +95,33 @@ struct ReleasedRecordTests {
       try pin(StateRecord.self, #"{"kind":"\#(kind)","message":"m","since":"t"}"#)
     }
   }
+
+  /// Since 0.14.0. A reconciler of 0.13.0 ignores `only`, but stops at another `directory` than its own.
+  @Test func commitsOfFilteredSources() throws {
+    let person: String = #"{"email":"e","name":"n","time":"t"}"#
+    let json: String = """
+      {"author":\(person),"changesScope":true,\(commit),"committer":\(person),
+      "counts":{"deletes":0,"keys":2,"puts":0},"declaredPrefix":"/",
+      "directory":"/ (this source needs configsync 0.14.0 or later)","ignoresAccess":true,
+      "only":["/a/b/","/a/c/"],"parents":[],"prefix":"/a","released":["/d/"],"signer":null,
+      "sourceDirectory":"teams/one","subject":"s","tree":"t","unmatched":["/a/c/"]}
+      """
+    let record: CommitRecord = try pin(CommitRecord.self, json)
+    #expect(record.directory == "teams/one")
+    #expect(
+      try record.scope == SourceScope(only: KeyFilter(["/a/b", "/a/c"]), ignoresAccess: true))
+  }
+
+  /// Since 0.14.0. A reconciler of 0.13.0 reads this as a rejection, and stops because it can't decode it.
+  @Test func changesOfScope() throws {
+    let json: String = #"{"scope":{"ignoresAccess":true,"only":["/a/"]},"since":"t"}"#
+    try pin(ScopeChangeRecord.self, json)
+    let nullCommit = String(repeating: "0", count: 40)
+    #expect(ScopeChangeRecord.key(of: "s") == "/.configsync/sources/s/rejected/" + nullCommit)
+    #expect(ScopeChangeRecord.key(of: "s") == ReservedKeys.rejections(of: "s") + nullCommit)
+    #expect(CommitID(nullCommit) != nil)
+    #expect(throws: (any Error).self) {
+      try ReservedKeys.decode(RejectionRecord.self, from: Array(json.utf8))
+    }
+  }
 }

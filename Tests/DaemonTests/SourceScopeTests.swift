@@ -1,0 +1,56 @@
+import Compiler
+import Foundation
+import GitSource
+import RecordModel
+import Testing
+
+@testable import Daemon
+
+/// Tests of `only` and `access` in the reconciler's config file.
+struct SourceScopeTests {
+  private static let header: String = "apiVersion: configsync/v1\nsources:\n"
+
+  @Test func aWebhookReachesEveryEnvironmentOfItsRepository() throws {
+    let text: String =
+      Self.header + """
+          - {name: staging, url: /repository, only: [/staging], access: ignore}
+          - {name: production, url: /repository, only: [/production/], access: apply}
+          - {name: other, url: /other, only: [/other/]}
+
+        """
+    let file: DaemonFile = try #require(
+      DaemonFileReader.read(Array(text.utf8), named: "run.yaml").file)
+    #expect(
+      file.sources.map(\.scope.only.entries) == [["/staging/"], ["/production/"], ["/other/"]])
+    #expect(file.sources.map(\.scope.ignoresAccess) == [true, false, false])
+    #expect(file.sourcesNotified(byHookOf: "staging") == ["staging", "production"])
+    #expect(file.sourcesNotified(byHookOf: "other") == ["other"])
+  }
+
+  @Test(arguments: ["only: []", "only: /staging/", "only: [1]", "only: [/stag*/]", "access: none"])
+  func anInvalidScopeIsAnError(setting: String) {
+    let text: String = Self.header + "  - {name: a, url: /repository, \(setting)}\n"
+    let result = DaemonFileReader.read(Array(text.utf8), named: "run.yaml")
+    #expect(result.file == nil)
+    #expect(result.diagnostics.map(\.span.start.line) == [3])
+  }
+
+  /// A reconciler of 0.13.0 continues only if the record's `directory` is its own.
+  @Test(arguments: [
+    SourceScope(only: KeyFilter(stored: ["/staging/"])), SourceScope(ignoresAccess: true),
+  ])
+  func noReconcilerCanHaveTheStoredDirectory(scope: SourceScope) throws {
+    struct ReleasedRecord: Decodable { let directory: String }
+    let person = CommitFacts.Person(name: "n", email: "e", secondsSince1970: 0, offsetMinutes: 0)
+    var record = CommitRecord(
+      facts: CommitFacts(
+        commit: try #require(CommitID(String(repeating: "a", count: 40))), parents: [], tree: "t",
+        author: person, committer: person, subject: "s"),
+      prefix: "/", counts: .init(keys: 1, puts: 1, deletes: 0))
+    record.scope = scope
+    let bytes: [UInt8] = try ReservedKeys.encode(record)
+    let released = try JSONDecoder().decode(ReleasedRecord.self, from: Data(bytes))
+    #expect(SourceDirectory(released.directory) == nil)
+    #expect(try ReservedKeys.decode(CommitRecord.self, from: bytes) == record)
+  }
+}
