@@ -21,6 +21,9 @@ final class Incident {
     case gitRevert, pullRequest, gitPull, planner, afterManualFix
   }
 
+  /// The subject of a commit that restores a value without claiming to be a revert.
+  static let manualFix: String = "Back to the earlier value"
+
   private let team: Team
   private let number: Int
   private let file: String
@@ -103,6 +106,7 @@ final class Incident {
     try await team.skipRollouts()
     revision = try #require(await team.status().head?.revision)
     try #require(team.values().values.joined().contains(edit.new))
+    guard team.checksItself else { return }
     try #require(
       await team.values(of: team.plan(.undo(.name("HEAD"))).commit) == undone(team.values()))
   }
@@ -145,26 +149,35 @@ final class Incident {
     }
   }
 
-  private func revert(expectingObstacle: Bool) async throws {
+  private func checkPlans(changing changed: [String], expectingObstacle: Bool) async throws {
     let decision: RollbackPlanner.Decision = try await team.plan(.undo(.revision(revision)))
-    let changed: [String] = team.values().filter { undone(team.values())[$0.key] != $0.value }.keys
-      .sorted()
     try #require(decision.preview.changes?.map(\.key) == changed)
     try #require(await team.consoleRollback(of: revision) == changed)
     try #require(
       (decision.refusal != nil || !decision.preview.waits.isEmpty)
         == (expectingObstacle && !changed.isEmpty))
+  }
+
+  private func revert(expectingObstacle: Bool) async throws {
+    let live: [String: String] = team.values()
+    let restored: [String: String] = undone(live)
+    let changed: [String] = live.filter { restored[$0.key] != $0.value }.keys.sorted()
+    if team.checksItself {
+      try await checkPlans(changing: changed, expectingObstacle: expectingObstacle)
+    }
     // Without `always`, the commit that repairs main needs an owner behind each change.
     let isOnCall: Bool = team.policy == "always" || !events.contains(.brokenMain)
     if method == .afterManualFix, team.policy == "always", rejected == nil, !changed.isEmpty {
       try team.edit(file) { $0.replacing(edit.new, with: edit.old) }
-      try team.commit("Back to the earlier value")
+      try team.commit(Self.manualFix)
       try await team.git.run(
         "merge", "-q", "--ff-only", team.plan(.undo(.revision(revision))).commit.text)
       return
     }
     if method == .planner, isOnCall {
-      try team.git.run("merge", "-q", "--ff-only", decision.commit.text)
+      try await team.git.run(
+        "merge", "-q", "--ff-only", team.plan(.undo(.revision(revision))).commit.text)
+      guard team.checksItself else { return }
       try #require(
         await !team.plan(.undo(.name("HEAD"))).isNew, "a repeated rollback changes nothing")
       return

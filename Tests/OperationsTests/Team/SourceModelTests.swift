@@ -20,7 +20,7 @@ import Testing
   private static let first: Int = setting("MODEL_FIRST") ?? 1
   private static let seeds: Int = setting("MODEL_SEEDS") ?? 6
 
-  private static func setting(_ name: String) -> Int? {
+  static func setting(_ name: String) -> Int? {
     ProcessInfo.processInfo.environment[name].flatMap { Int($0) }
   }
 
@@ -48,20 +48,7 @@ import Testing
       let disaster: Int = team.pick(Array(1...7))
       for number in 1...7 {
         if number == disaster { try await team.loseStore() }
-        switch team.pick(Array(0..<20)) {
-        case 0: try await team.breakMain()
-        case 1: try await team.rejectCommit()
-        case 2: try await team.drift(key: "/web/" + String(Array("abcde")[number % 5]))
-        case 3: try await team.forcePush()
-        case 4: try await team.abandonDraft()
-        case 5: try await team.mislead()
-        case 6: try await team.changeOtherSource()
-        case 7: try await team.editFormats()
-        case 8...11: try await team.pullRequest(number: number)
-        case 18: try await team.sealLater(number: number)
-        case 19: try await team.exposeInSOPS()
-        default: try await Incident(of: team, number: number).run()
-        }
+        try await team.takeRandomStep(number: number)
       }
     } catch {
       Issue.record(

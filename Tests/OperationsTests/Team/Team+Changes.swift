@@ -11,6 +11,23 @@ import Testing
 
 /// Ordinary work.
 extension Team {
+  func takeRandomStep(number: Int) async throws {
+    switch pick(Array(0..<20)) {
+    case 0: try await breakMain()
+    case 1: try await rejectCommit()
+    case 2: try await drift(key: "/web/" + String(Array("abcde")[number % 5]))
+    case 3: try await forcePush()
+    case 4: try await abandonDraft()
+    case 5: try await mislead()
+    case 6: try await changeOtherSource()
+    case 7: try await editFormats()
+    case 8...11: try await pullRequest(number: number)
+    case 18: try await sealLater(number: number)
+    case 19: try await exposeInSOPS()
+    default: try await Incident(of: self, number: number).run()
+    }
+  }
+
   func pullRequest(number: Int) async throws {
     try git.run("switch", "-qC", "topic")
     try changeKey(in: "api")
@@ -31,6 +48,25 @@ extension Team {
       try git.commit(["src/main.c": "\(number)\n"], "Meanwhile")
       try await reconcile()
     }
+    let isAccepted: Bool
+    if checksItself {
+      isAccepted = try await mergeAsPredicted(number: number, title: title, openedBy: opener)
+    } else {
+      try merge(number: number, by: opener == "dan" ? "merge" : nil)
+      isAccepted = try await reconcile().isTipLive
+    }
+    guard !isAccepted, opener == "dan" else { return }
+    try git.run("revert", "--no-commit", "-m", "1", "HEAD")
+    try commit("Take it out again")
+    try await reconcile()
+  }
+
+  /// Merges the pull request, and compares the result with its checks.
+  ///
+  /// - Returns: true if the checks have passed.
+  private func mergeAsPredicted(number: Int, title: String, openedBy opener: String) async throws
+    -> Bool
+  {
     // Without these facts, the checks would only say what a squash depends on.
     var request = PullRequestFacts(title: title)
     request.opener = opener + "@example.com"
@@ -43,10 +79,7 @@ extension Team {
       as: predicted == nil ? "mia" : pick(["mia", "ada"]))
     let report: ReconcileReport = try await reconcile()
     try #require(predicted == (report.head == report.tip ? values() : nil))
-    guard predicted == nil, opener == "dan" else { return }
-    try git.run("revert", "--no-commit", "-m", "1", "HEAD")
-    try commit("Take it out again")
-    try await reconcile()
+    return predicted != nil
   }
 
   /// Returns the live keys with the plan's changes; nil if the checks fail.

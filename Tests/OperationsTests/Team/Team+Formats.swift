@@ -31,6 +31,7 @@ extension Team {
       try commit("Tune" + Self.trailer)
       revisions += try await reconcile().revisions
     }
+    guard checksItself else { return }
     let current: [String: String] = values()
     for (previous, revision) in zip(revisions, revisions.dropFirst())
     where values(at: previous) != values(at: revision) {

@@ -60,6 +60,10 @@ extension Team {
 
   /// Plans and applies the latest commit, and searches everything that describes it.
   private func requireHidden() async throws {
+    guard checksItself else {
+      try await reconcile()
+      return
+    }
     let sides: [Compilation] = try ["HEAD^", "HEAD"].map {
       try compileValues(repository().tree(of: repository().resolve($0)))
     }

@@ -57,6 +57,13 @@ final class Team {
   /// The values whose records a restore may have lost. Any commit that wrote one in Git may be its author.
   var untraced: Set<String> = []
   var lastIncident: String = "no incident"
+  /// Further sources of the same branch, each with its own store.
+  var filteredSources: [FilteredSource] = []
+  /// Every version of each file that `edit` has written, concatenated.
+  private(set) var versions: [String: String] = [:]
+
+  /// False beside filtered sources, whose model skips the expensive oracles.
+  var checksItself: Bool { filteredSources.isEmpty }
 
   /// It is 03:33 UTC, or an hour later during a freeze.
   var clock: ReconcilerClock {
@@ -117,9 +124,10 @@ final class Team {
 
   func edit(_ file: String, _ change: (String) -> String) throws {
     let path: String = "\(directory)config/\(file).yaml"
-    try git.write([
-      path: change((try? String(contentsOfFile: "\(git.path)/\(path)", encoding: .utf8)) ?? "")
-    ])
+    let text: String = change(
+      (try? String(contentsOfFile: "\(git.path)/\(path)", encoding: .utf8)) ?? "")
+    versions[file, default: ""] += text
+    try git.write([path: text])
   }
 
   /// Gives one of a file's first keys a new value.
@@ -156,19 +164,9 @@ final class Team {
 
   /// Lets every staged commit through.
   func skipRollouts() async throws {
-    for _ in 0..<5 {
-      guard let commit: CommitID = try await reconcile().rollout?.commits.first?.commit else {
-        return
-      }
-      var decision = RolloutDecision(
-        .skip, commit: commit, by: "Ola", reason: "fine", time: "2033-01-01T00:00:00Z")
-      decision.withEarlier = true
-      _ = store.commit(
-        StoreTransaction(
-          fences: [],
-          puts: [
-            (Array(ReservedKeys.decision(of: Self.name).utf8), try ReservedKeys.encode(decision))
-          ], deletes: []))
+    try await store.skipRollouts(of: Self.name) { try await reconcile() }
+    for source in filteredSources {
+      try await source.store.skipRollouts(of: source.name) { try await source.run() }
     }
   }
 
@@ -192,8 +190,12 @@ final class Team {
   /// Runs a reconciler, which is sometimes a new process, and checks the live keys and their authors.
   @discardableResult
   func reconcile(acceptsRewrite: Bool = false) async throws -> ReconcileReport {
-
     let report: ReconcileReport = try await runDaemon(acceptsRewrite: acceptsRewrite)
+    // A filtered source often lags, but its operator accepts a force push at the same time.
+    for source in filteredSources where acceptsRewrite || chance(oneIn: 2) {
+      try await source.run(acceptsRewrite: acceptsRewrite)
+    }
+    guard checksItself else { return report }
     let head: CommitID = try #require(report.head)
     if report.files?.isAhead == false, report.suspension == nil {
       try #require(try values() == values(of: head))
@@ -231,6 +233,7 @@ final class Team {
 
   /// Checks the revisions since the last call, and the answers about the live one.
   func check(liveCommit: CommitID?) async throws {
+    guard checksItself else { return }
     for revision in checkedRevision...store.revision {
       let text: String = values(at: revision).values.joined()
       try #require(banned.filter { text.contains($0) } == [], "revision \(revision)")
@@ -244,12 +247,7 @@ final class Team {
   }
 
   private func checkAuthors() async throws {
-    let versions: [KeyVersion] = store.items(under: []).filter { !ReservedKeys.contains($0.key) }
-      .map { KeyVersion(key: $0.key, revision: $0.modRevision) }
-    let entries = try await records.entries(at: Set(versions.map(\.revision)))
-    for (version, origin) in zip(versions, try await records.origins(of: versions, among: entries))
-    {
-      let key = String(decoding: version.key, as: UTF8.self)
+    for (key, origin) in try await store.origins().sorted(by: { $0.key < $1.key }) {
       guard let value: String = known[key], value.hasPrefix("value") else { continue }
       if untraced.contains(value), let commit: CommitID = origin.contribution?.facts.commit,
         commit.text != writers[value]

@@ -18,6 +18,45 @@ final class VersionedStore: ConfigTarget {
     }
   }
 
+  /// Every version of every key, including records, marks and candidates; oldest first.
+  var writes: [StoredItem] {
+    revisions.withLock { revisions in
+      zip(Int64(1)..., revisions).flatMap { revision, items in
+        items.values.filter { $0.modRevision == revision }
+      }
+    }
+  }
+
+  /// Returns the origin of each key's current value, as `blame` shows it.
+  func origins() async throws -> [String: ChangeOrigin] {
+    let records = RecordReader(self)
+    let versions: [KeyVersion] = items(under: []).filter { !ReservedKeys.contains($0.key) }
+      .map { KeyVersion(key: $0.key, revision: $0.modRevision) }
+    let entries = try await records.entries(at: Set(versions.map(\.revision)))
+    return Dictionary(
+      uniqueKeysWithValues: zip(
+        versions.map { String(decoding: $0.key, as: UTF8.self) },
+        try await records.origins(of: versions, among: entries)))
+  }
+
+  /// Lets every staged commit of a source through.
+  func skipRollouts(of source: String, reconcile: () async throws -> ReconcileReport) async throws {
+    for _ in 0..<5 {
+      guard let staged: CommitID = try await reconcile().rollout?.commits.first?.commit else {
+        return
+      }
+      var decision = RolloutDecision(
+        .skip, commit: staged, by: "Ola", reason: "fine", time: "2033-01-01T00:00:00Z")
+      decision.withEarlier = true
+      _ = commit(
+        StoreTransaction(
+          fences: [],
+          puts: [
+            (Array(ReservedKeys.decision(of: source).utf8), try ReservedKeys.encode(decision))
+          ], deletes: []))
+    }
+  }
+
   func items(under prefix: [UInt8], at revision: Int64) -> [StoredItem] {
     revisions.withLock { $0[(revision == 0 ? $0.count : Int(revision)) - 1] }.values
       .filter { $0.key.starts(with: prefix) }.sorted { $0.key.lexicographicallyPrecedes($1.key) }
