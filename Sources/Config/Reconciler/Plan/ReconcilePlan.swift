@@ -155,8 +155,8 @@ extension SourceReconciler {
     let tip = try await source.tip()
     let name = try await planner.name(options)
     let reader = StateReader(target: store, source: name)
-    let head = try await reader.head()
-    if options.scope == nil { options.scope = try await reader.read().expectedScope }
+    let actual: ActualState = try await reader.read()
+    if options.scope == nil { options.scope = actual.expectedScope }
     let history = FileHistory(of: source, cache: cache(for: options))
     let report = try await planner.run(
       options,
@@ -170,17 +170,16 @@ extension SourceReconciler {
         facts.trailers = []
         commits.append(ReconcilePlan.Commit(facts: facts, findings: findings))
       })
-    var live: CommitRecord?
-    if let head { live = try await reader.record(of: head.commit) }
+    let live: CommitRecord? = actual.headRecord
     let redaction = try await PlanRedaction(
-      before: keysWithSecrets(of: report.initialFiles, reader, in: history),
-      after: keysWithSecrets(of: report.files, reader, in: history),
+      before: keysWithSecrets(of: report.initialFiles, reader, in: history, after: actual),
+      after: keysWithSecrets(of: report.files, reader, in: history, after: actual),
       formerSecrets: (live?.changes?.clearSecrets ?? []) + (live?.lineage?.clearSecrets ?? []))
     let changes = store.changes(redaction)
     let resealed = redaction.resealed(besides: changes)
     return ReconcilePlan(
-      version: ReconcilePlan.currentVersion, source: report.source, head: head?.commit,
-      headRevision: head?.revision ?? 0, tip: tip, commits: commits,
+      version: ReconcilePlan.currentVersion, source: report.source, head: actual.head,
+      headRevision: actual.headRevision, tip: tip, commits: commits,
       changes: await addingTypes(
         to: changes, from: report.initialFiles, to: report.files, in: history),
       access: store.accessChanges.isEmpty ? nil : store.accessChanges,

@@ -63,10 +63,13 @@ struct PlanRedaction {
 
 extension SourceReconciler {
   /// Returns `PlanRedaction.before` or `.after` for some live files.
-  func keysWithSecrets(of files: LiveFiles?, _ reader: StateReader, in history: FileHistory)
-    async throws -> KeySpace?
-  {
-    guard let files, try await reader.record(of: files.commit)?.secrets != nil || files.isAhead
+  func keysWithSecrets(
+    of files: LiveFiles?, _ reader: StateReader, in history: FileHistory, after actual: ActualState
+  ) async throws -> KeySpace? {
+    // A commit's record doesn't count the secrets that a later change of scope has added.
+    guard let files,
+      try await reader.record(of: files.commit)?.secrets != nil || files.isAhead
+        || actual.scopeChange != nil
     else { return .empty }
     return try? await history.keys(of: files)
   }

@@ -43,8 +43,7 @@ struct MarkerSweeper: Sendable {
   private func consumers(during rollout: StoredRollout?) async throws -> String? {
     if let known: String = folder ?? rollout?.record.consumers { return known }
     let reader: StateReader = StateReader(target: target, source: source)
-    guard let head: CommitID = try await reader.head()?.commit else { return nil }
-    return try await reader.record(of: head).map { ReservedKeys.consumers(of: $0.path.inside) }
+    return try await reader.read().headRecord.map { ReservedKeys.consumers(of: $0.path.inside) }
   }
 
   /// - Returns: true if no marker is left.
