@@ -1,3 +1,4 @@
+import Compiler
 import GitSource
 import RecordModel
 import TestSupport
@@ -36,7 +37,8 @@ struct MergeCheckTests {
     let clone = try BranchClone(of: git.path, with: nil, in: directory.path + "/clone")
     let tip: CommitID = try await clone.fetch(following: "main").tip
     let check = MergeCheck(
-      clone: clone, context: "c", signers: TrustedSigners(), requiresSignatures: false)
+      clone: clone, context: "c", signers: TrustedSigners(), requiresSignatures: false,
+      cache: CompileCache())
     let status: CommitStatus = try await check.status(
       of: clone.repository.resolve("topic"), into: tip, live: CommitID(live).map { LiveFiles($0) })
     return "\(status.state): \(status.description)"

@@ -141,7 +141,8 @@ struct SourceDirectoryTests {
     let clone = try BranchClone(
       of: git.path, with: nil, in: scratch.path + "/clone", directory: directory)
     let check = MergeCheck(
-      clone: clone, context: "c", signers: TrustedSigners(), requiresSignatures: false)
+      clone: clone, context: "c", signers: TrustedSigners(), requiresSignatures: false,
+      cache: CompileCache())
     func status() async throws -> String {
       let tip: CommitID = try await clone.fetch(following: "main").tip
       let status: CommitStatus = try await check.status(
