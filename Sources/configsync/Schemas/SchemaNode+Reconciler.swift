@@ -62,6 +62,13 @@ extension SchemaNode {
       ("name", .string("The source's name in the store.", pattern: "^[A-Za-z0-9._-]+$")),
       ("url", .string("The repository's path or URL.")),
       ("path", .string("The source's directory in the repository. Default: the root.")),
+      (
+        "only",
+        .list(
+          "The key prefixes to publish. Default: all.", minimum: 1,
+          of: .string("A prefix, in which * matches one segment."))
+      ),
+      ("access", .choice("Whether the source applies access.yaml.", ["apply", "ignore"])),
       ("branch", .string("The branch, tag or commit to follow. Default: HEAD.")),
       ("interval", .duration("How often to poll.")),
       ("drift", drift),
