@@ -94,6 +94,43 @@ struct ScopeChangeTests {
     #expect(main.target.content == ["/staging/api/v": "2", "/production/api/v": "1"])
   }
 
+  @Test func aTakeoverDoesNotPublishARejectedCommit() async throws {
+    let repository = EnvironmentFixture()
+    let main: ScopedSource = try await repository.started("main", only: ["/"])
+    let harmful: CommitID = repository.commit(["staging/api.yaml": "v: 666"])
+    try await main.onCall.reject(harmful, of: "main", by: "ada", reason: "harmful")
+    try await main.set(only: ["/production/"])
+    try await main.run()
+    let staging: ScopedSource = try repository.source(
+      "staging", only: ["/staging/"], in: main.target)
+    #expect(try await staging.refusal() == [.commitRejected])
+    #expect(main.target.content["/staging/api/v"] == "0")
+    repository.commit(["staging/api.yaml": "v: 1"])
+    #expect(try await staging.run().isTipLive)
+  }
+
+  @Test func aChangeOfScopeLeavesManualWritesToTheDriftSetting() async throws {
+    let repository = EnvironmentFixture()
+    let main: ScopedSource = try await repository.started("main", only: ["/production/"])
+    main.options.drift = .report
+    let hotfix = StoreTransaction(puts: [(Array("/production/api/v".utf8), Array("99".utf8))])
+    _ = try main.target.commit(hotfix)
+    try await main.set(only: ["/"])
+    try await main.run()
+    #expect(main.target.content == ["/staging/api/v": "0", "/production/api/v": "99"])
+  }
+
+  @Test func aSourceThatDelegatesCanBeWidenedAgain() async throws {
+    let repository = EnvironmentFixture(settings: "delegate: [/team/]\n")
+    let main: ScopedSource = try await repository.started("main", only: ["/production/"])
+    let other = EnvironmentFixture(settings: "prefix: /team\n")
+    _ = try await other.started("team", only: ["/"], in: main.target)
+    try await main.set(only: ["/"])
+    try await main.run()
+    #expect(main.target.content["/staging/api/v"] == "0")
+    #expect(main.target.content["/team/staging/api/v"] == "0")
+  }
+
   @Test(arguments: narrowings, [false, true])
   func removingANarrowedSourceLeavesTheRemovedKeys(entries: [String], isApplied: Bool) async throws
   {
@@ -199,7 +236,10 @@ struct ScopeChangeTests {
     repository.commit(["access.yaml": access(for: "bob")])
     #expect(try await main.run().isTipLive)
     #expect(stored.roles == before.roles && stored.members["reader"] == ["alice"])
+    repository.commit(["access.yaml": access(for: "alice")])
     let staging: ScopedSource = try await repository.started("staging", in: main.target)
+    repository.commit(["access.yaml": access(for: "bob")])
+    #expect(try await staging.run().isTipLive)
     #expect(stored.members["reader"] == ["bob"])
     _ = try await main.onCall.remove("main", keepingKeys: false, by: "ada", reason: "gone")
     #expect(stored.members["reader"] == ["bob"])

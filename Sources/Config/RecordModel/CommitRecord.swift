@@ -150,7 +150,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     record.scope = amendment.scope
     record.prefix = amendment.prefix
     record.declaredPrefix = amendment.declaredPrefix
-    record.delegated = amendment.delegated
+    record.secrets = amendment.secrets ?? secrets
     return record
   }
 

@@ -19,6 +19,7 @@ SAMPLES = {
     r"BackupRecord|Self\.key": "/.configsync/backup",
     r"^flag$": "",
     r"^option$": "--source acme",
+    r"^given$": "--only /production/",
     r"serial": "1f",
     r'"ca"': "ca acme",
     r"url|endpoint": "http://127.0.0.1:1",

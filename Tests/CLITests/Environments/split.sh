@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # A running source is split in two, and staging later moves to its own cluster. Keys, authors and services are unaffected.
 # shellcheck source=Tests/CLITests/scenario.sh
@@ -94,7 +94,8 @@ background second-run "$program" run --endpoints "$second" --repo . --interval 1
 eventually in_second has /staging/db/password test
 same "$(in_second values /staging/)" "$staging_values"
 same "$(in_second values /production/)" '{}'
-eventually in_second has_authors /staging/ "$staging_authors"
+# The new cluster knows only Git, where Ada's rotation is the last change of the secret.
+eventually in_second has_authors /staging/ "${staging_authors/Cara/Ada}"
 
 # Removing staging from the first cluster leaves production alone.
 ends staging 143 TERM

@@ -11,8 +11,6 @@ extension Compilation {
     let prefix: ConfigPath = only.prefix(within: settings.prefix)
     own.settings.prefix = prefix
     if prefix != settings.prefix { own.settings.declaredPrefix = settings.prefix }
-    own.settings.delegated = DelegatedPrefixes(
-      settings.delegated.all.filter { ConfigPath(key: $0).folder.overlaps(prefix) })
     if let keys: KeySpace = own.keySpace {
       own.settings.freezes.removeAll {
         !$0.under.isAll && $0.under.unmatchedEntries(in: keys) == $0.under.entries

@@ -77,7 +77,7 @@ struct RevisionWriter {
       store.actual.soundAccess = nil
     }
     store.actual.take(plan, recordedAs: record, revision: written.revision)
-    store.actual.published = desired
+    store.actual.published = publication.changesScope ? nil : desired
     secrets.noteLook(at: writes.secrets.opened)
     await marks.finishMarks(written.rest, of: writes.marks)
     store.revisions.append(written.revision)
@@ -117,6 +117,11 @@ struct RevisionWriter {
     plan.deletes.removeAll(where: publication.verdict.compilation.settings.delegated.contains)
     plan.add(writes.secrets, on: store.actual)
     plan.add(writes.marks, from: writes.keys)
+    // The other keys stay as they are: a freeze or `--drift report` may protect a manual write.
+    if publication.changesScope, let old: KeyFilter = store.actual.headRecord?.scope.only {
+      plan.puts.removeAll { old.contains($0.path) }
+      plan.deletes.removeAll(where: old.contains)
+    }
     let former: [ConfigPath] = plan.formerPlaintexts(
       on: store.actual, after: try await formerValues(before: plan),
       carried: publication.carriedSecrets)

@@ -6,11 +6,13 @@ extension StoreValidator {
   /// Notes the keys that a commit inherits with a new prefix: those that another source has written, and has
   /// since delegated or removed from its scope.
   ///
-  /// - Returns: the errors if the commit may not delete or declassify them.
-  func takeOver(with verdict: CommitJudge.Verdict) async throws -> [Diagnostic] {
+  /// - Returns: the errors if the commit may not delete, declassify or change them.
+  func takeOver(with verdict: CommitJudge.Verdict, at commit: CommitID) async throws -> [Diagnostic]
+  {
     let settings: Settings = verdict.compilation.settings
     store.actual.ownership.inherited = []
     var secrets: Set<ConfigPath> = []
+    var rejected: [Diagnostic] = []
     // A prefix that is taken back. Its last source has been removed, with the records of its writes.
     for (path, item) in settings.delegated == store.actual.delegated ? [:] : store.actual.items
     where store.actual.delegated.contains(path) && !settings.delegated.contains(path)
@@ -47,11 +49,50 @@ extension StoreValidator {
           secrets.insert(path)
         }
       }
+      if !items.isEmpty, !outer.scope.only.isAll, let keys = verdict.compilation.keySpace {
+        rejected += try await errors(publishing: keys, at: commit, rejectedBy: name)
+      }
     }
     guard !store.actual.ownership.inherited.isEmpty else { return [] }
-    return verdict.compilation.errors(
-      inheriting: store.actual.ownership.inherited.sorted(), secrets: secrets,
-      trailers: try await verdict.trailers())
+    return rejected
+      + verdict.compilation.errors(
+        inheriting: store.actual.ownership.inherited.sorted(), secrets: secrets,
+        trailers: try await verdict.trailers())
+  }
+
+  /// Returns an error for each commit that the keys' former source has rejected, if its change would go live now.
+  /// Rejections and failed rollouts belong to one source, so nothing else would stop it.
+  private func errors(
+    publishing keys: KeySpace, at commit: CommitID, rejectedBy source: String
+  ) async throws -> [Diagnostic] {
+    var errors: [Diagnostic] = []
+    let rejections = try await store.reader.records.latestRejections(of: source)
+    for rejected in rejections.keys.sorted(by: { $0.text < $1.text }) {
+      // An operator may reject a commit because its files can't be read.
+      guard try await inputs.source.hasFetched(rejected),
+        try await inputs.source.isAncestor(rejected, of: commit),
+        let parent: CommitID = try await inputs.source.facts(of: rejected).parents.first,
+        let old: KeySpace = try? await inputs.files.keys(of: LiveFiles(parent)),
+        let new: KeySpace = try? await inputs.files.keys(of: LiveFiles(rejected))
+      else { continue }
+      let change: KeySpaceDiff.Change? = KeySpaceDiff(from: old, to: new).changes.first {
+        keys[$0.key].hasValue(of: $0.new) && !isStored($0.new, at: $0.key)
+      }
+      guard let change else { continue }
+      errors.append(
+        Diagnostic(
+          .commitRejected, at: change.new?.origin ?? SourceSpan(file: Settings.fileName),
+          key: change.key,
+          "taking over '\(change.key)' would publish commit \(rejected.short), which was rejected in source '\(source)'",
+          hint: "revert that commit, or give the key another value"))
+    }
+    return errors
+  }
+
+  /// Returns true if the store is known to have a value, or to lack a key. A secret's value is unknown here.
+  private func isStored(_ item: KeySpace.Item?, at key: ConfigPath) -> Bool {
+    guard let item else { return store.actual.items[key] == nil }
+    return item.secret == nil && store.actual.items[key]?.holds(item.value) == true
   }
 
   /// Returns an error for each inherited secret that a commit would replace. The other source may have rotated it

@@ -19,7 +19,7 @@ final class StoreValidator {
 
   let store: SourceStore
   let secrets: SecretSync
-  private let inputs: RunInputs
+  let inputs: RunInputs
   private let marks: MarkSync
   private let access: AccessSync
   /// The latest result, so that a commit which is applied right after its validation costs no further reads.
@@ -47,8 +47,10 @@ final class StoreValidator {
     if let error: Diagnostic = try await overlap(of: settings.prefix, except: settings.delegated) {
       return .invalid([error], given: [.overlap(settings.prefix, settings.delegated, error)])
     }
-    if case let errors = try await takeOver(with: verdict), !errors.isEmpty {
-      return .invalid(errors, given: [])
+    if case let errors = try await takeOver(with: verdict, at: files.commit), !errors.isEmpty {
+      // An operator may lift another source's rejection.
+      let isRejection: Bool = errors.contains { $0.code == .commitRejected }
+      return .invalid(errors, given: isRejection ? [.retry(at: .zero)] : [])
     }
     if let error: Diagnostic = await undefinedCheck(in: verdict.compilation) {
       return .invalid([error], given: [])

@@ -126,7 +126,9 @@ extension CandidateKeys {
   package static func spans(of folder: ConfigPath, except delegated: DelegatedPrefixes) -> [KeySpan]
   {
     let whole = KeySpan(prefix: (prefix + folder.inside).utf8)
-    let gaps: [KeySpan] = (delegated.all + (folder == .bareRoot ? ["/"] : [])).map {
+    // A filter may have narrowed the folder.
+    let inner: [String] = delegated.all.filter { $0.utf8.starts(with: folder.inside.utf8) }
+    let gaps: [KeySpan] = (inner + (folder == .bareRoot ? ["/"] : [])).map {
       KeySpan(prefix: (prefix + $0).utf8)
     }.sorted()
     let starts: [[UInt8]] = [whole.start] + gaps.compactMap(\.end)
