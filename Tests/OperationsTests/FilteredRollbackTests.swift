@@ -63,6 +63,47 @@ import Testing
     #expect(try git.run("diff", "--name-only", "HEAD", commit.text) == "staging/api.yaml")
   }
 
+  @Test func theLatestChangeBeforeASplitIsTheSourcesOwn() async throws {
+    try await run(only: "/")
+    try git.commit(["production/api.yaml": "v: 1\n"], "Harmful")
+    try git.commit(["staging/api.yaml": "v: 1\n"], "Unrelated")
+    try await run(only: "/")
+    try await setScope(only: "/production/")
+    try await run(only: "/production/")
+    let commit: CommitID = try await plan(.undoLatest).commit
+    #expect(try git.run("diff", "--name-only", "HEAD", commit.text) == "production/api.yaml")
+  }
+
+  @Test func anotherEnvironmentsLaterCommitDoesNotBlockARollback() async throws {
+    try await run(only: "/production/")
+    try git.commit(
+      ["production/api.yaml": "v: 0\nshared: 1\n", "staging/new.yaml": "w: 1\n"], "Harmful")
+    try git.commit(["staging/api.yaml": "v: ${/staging/new/w}\n"], "Builds on it")
+    try await run(only: "/production/")
+    let commit: CommitID = try await plan(.undoLatest).commit
+    #expect(try git.run("diff", "--name-only", "HEAD", commit.text) == "production/api.yaml")
+  }
+
+  @Test func aRepeatedRollbackStillNamesTheSharedKeys() async throws {
+    try await run(only: "/staging/")
+    try git.commit(["base/api.yaml": "shared: 1\n"], "Harmful")
+    let revision: Int64 = try #require(await run(only: "/staging/").revisions.last)
+    try git.run("revert", "--no-edit", "HEAD")
+    try await run(only: "/staging/")
+    let decision: RollbackPlanner.Decision = try await plan(.undo(.revision(revision)))
+    #expect(!decision.isNew && decision.sharedKeys.map(\.text) == ["/production/api/shared"])
+  }
+
+  @Test func anEmergencyRollbackPastAWideningKeepsTheAddedKeys() async throws {
+    let revision: Int64 = try #require(await run(only: "/production/").revisions.last)
+    try await setScope(only: "/")
+    try await run(only: "/")
+    try git.commit(Self.both, "Harmful")
+    try await run(only: "/")
+    try await rollBackInEmergency(.restore(.revision(revision)))
+    #expect(live == ["0", "0"])
+  }
+
   @Test(arguments: [false, true])
   func anEmergencyRollbackPastASplitLeavesTheOtherEnvironment(isTakenOver: Bool) async throws {
     let revision: Int64 = try #require(await run(only: "/").revisions.last)

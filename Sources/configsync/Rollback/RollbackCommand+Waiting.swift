@@ -15,6 +15,7 @@ extension RollbackCommand {
   ) async throws {
     if !decision.isNew, let status, decision.preview.changesNothing {
       try await verify(decision, in: status, report: &report)
+      if flags.wait { try await follow(decision, in: peers, report: &report) }
       return try report.finishUnchanged("live: the store has these values already")
     }
     let (wait, pullRequest) = (flags.wait, flags.pullRequest)
@@ -51,7 +52,7 @@ extension RollbackCommand {
       && report.pushed
     let isLive: Bool = fate.revision != nil || isRestored
     if let status, isLive { try await verify(decision, in: status, report: &report) }
-    if wait, fate.revision != nil { try await follow(decision, in: peers, report: &report) }
+    if wait, isLive { try await follow(decision, in: peers, report: &report) }
     report.isLive = isLive
     if fate.revision == nil, isRestored {
       return try report.finish(Self.summary(ofRestoredValuesWith: fate))
@@ -74,31 +75,34 @@ extension RollbackCommand {
   private func follow(
     _ decision: RollbackPlanner.Decision, in peers: [SourceStatus], report: inout RollbackReport
   ) async throws {
-    guard !peers.isEmpty, let revision: Int64 = report.revision else { return }
+    guard !peers.isEmpty else { return }
     var commit: CommitID = decision.commit
-    if report.pullRequest != nil {
+    if report.pullRequest != nil, let revision: Int64 = report.revision {
       // A squash or rebase gives the commit another ID.
       commit =
         try await cluster.withClient {
           try await $0.records().entries(at: [revision])[revision]?.applied?.facts.commit
         } ?? commit
     }
-    let deadline: ContinuousClock.Instant = .now + Delivery.waitTimeout
-    let manual: SourceStatus? = peers.first { $0.reconciler == nil }
-    let obstacle: String
-    var isUnknown: Bool = false
-    if let manual {
-      obstacle =
-        "source \(manual.name) has no reconciler, so run 'configsync apply --source \(manual.name)' with its settings"
-    } else {
-      guard let last = try await delivery.fate(of: commit, in: peers, until: deadline),
-        last.fate.revision == nil
-      else { return }
-      obstacle = "source \(last.source): " + last.fate.summary(ofChange: commit)
-      isUnknown = .now >= deadline
+    // Waiting for a source without a reconciler is in vain, but it may have the commit already.
+    let manual: [SourceStatus] = peers.filter { $0.reconciler == nil }
+    let applied: String = report.revision.map { "applied as revision \($0), but " } ?? ""
+    if let last = try await delivery.fate(of: commit, in: manual, until: .now),
+      last.fate.revision == nil
+    {
+      try report.finish(
+        "not live everywhere: \(applied)source \(last.source) has no reconciler, so run 'configsync apply --source \(last.source)' with its settings"
+      )
+      throw CommandFailure(.no, "")
     }
-    try report.finish("not live everywhere: applied as revision \(revision), but " + obstacle)
-    throw CommandFailure(isUnknown ? .unknown : .no, "")
+    let deadline: ContinuousClock.Instant = .now + Delivery.waitTimeout
+    guard let last = try await delivery.fate(of: commit, in: peers, until: deadline),
+      last.fate.revision == nil
+    else { return }
+    try report.finish(
+      "not live everywhere: \(applied)source \(last.source): " + last.fate.summary(ofChange: commit)
+    )
+    throw CommandFailure(.now >= deadline ? .unknown : .no, "")
   }
 
   private static func summary(ofRestoredValuesWith fate: CommitFate) -> String {

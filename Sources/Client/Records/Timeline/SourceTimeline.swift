@@ -71,6 +71,11 @@ package struct SourceTimeline: Sendable {
       !changesScope && (!keys.isComplete || keys.listed.count > incidentalKeys.count)
     }
 
+    /// Returns true if the revision changed a key that the source still publishes, or may have.
+    package func changesKeys(matching only: KeyFilter) -> Bool {
+      changesKeys && (!keys.isComplete || keys.listed.contains { only.contains(key: $0.key) })
+    }
+
     package func undoes(_ other: State) -> Bool {
       other.revision < revision && undone.contains { $0.contains(other.revision) }
     }

@@ -47,12 +47,12 @@ package struct RollbackPlan {
     let newSettings: Settings? = readSettings(after)
     let broken: Set<String> = new.invalidFiles
     let handover = Handover(from: old, to: new, in: current)
-    let ownFiles: Set<String>? = Self.filesOfOwnChanges(from: old, to: new)
+    let own: OwnFiles? = OwnFiles(from: old, to: new)
     for change in changes where !handover.includes(change) {
       let isRequired: Bool =
-        Self.isRequired(change.old, by: old.settings, rules: rules, among: ownFiles)
+        Self.isRequired(change.old, by: old.settings, rules: rules, among: own?.certain)
         || Self.isRequired(
-          change.new, by: newSettings ?? old.settings, rules: rules, among: ownFiles)
+          change.new, by: newSettings ?? old.settings, rules: rules, among: own?.certain)
       let isKept: Bool = rules == .kept && !broken.contains(change.path)
       if isKept, change.path == Settings.accessFileName { continue }
       if isKept, change.path == Settings.fileName,
@@ -73,7 +73,7 @@ package struct RollbackPlan {
     required += optional.filter { moved.contains($0.path) }
     required.sort { ExactText($0.path) < ExactText($1.path) }
     optional.removeAll { moved.contains($0.path) }
-    let needed: [Edit] = apply(required: required, optional: optional)
+    let needed: [Edit] = apply(required: required, optional: optional, preferring: own?.possible)
     let edited = Set((required + needed).map { $0.path })
     untouched = changes.map(\.path).filter { !edited.contains($0) }
     verify(
@@ -154,10 +154,18 @@ package struct RollbackPlan {
   }
 
   /// Applies the required edits, and those optional ones that the keys need, which it returns.
+  ///
+  /// - Parameter preferred: the only optional files to try if all together don't compile. Another environment may
+  ///   have built on its part of the change.
   @discardableResult
-  private mutating func apply(required: [Edit], optional: [Edit]) -> [Edit] {
+  private mutating func apply(
+    required: [Edit], optional: [Edit], preferring preferred: Set<String>? = nil
+  ) -> [Edit] {
     tree = tree.applying(required)
     let target: Compilation = compileValues(tree.applying(optional), cache: cache)
+    if target.keySpace == nil, let preferred {
+      return apply(required: [], optional: optional.filter { preferred.contains($0.path) })
+    }
     let needed: [Edit] = target.keySpace == nil ? [] : needed(of: optional, on: tree, for: target)
     tree = tree.applying(needed)
     return needed
@@ -207,21 +215,6 @@ package struct RollbackPlan {
       byStem[stem(change.path)]?.remove(at: index)
       return SourceTree.Difference(path: named[index].path, old: change.old, new: change.new)
     }.sorted { $0.path.utf8.lexicographicallyPrecedes($1.path.utf8) }
-  }
-
-  /// Returns the files that define the changed keys of a source with a filter; nil if all files count.
-  private static func filesOfOwnChanges(from old: Compilation, to new: Compilation) -> Set<String>?
-  {
-    guard !old.settings.only.isAll, let before: KeySpace = old.keySpace,
-      let after: KeySpace = new.keySpace
-    else { return nil }
-    let changes: [KeySpaceDiff.Change] = KeySpaceDiff(from: before, to: after).changes
-    // If an override was added or removed, the file that it inherits from need not have changed the key.
-    return Set(
-      changes.compactMap { change in
-        let files: Set<String> = Set([change.old, change.new].compactMap { $0?.origin.file })
-        return files.count == 1 ? files.first : nil
-      })
   }
 
   /// - Parameter published: the only published files that are required; nil for all.

@@ -40,7 +40,9 @@ package struct EmergencyRollback: Sendable {
     try source.checkIsCaughtUp()
     let named: Int64? = try await source.revision(namedBy: request, in: clone)
     let reader: TimelineReader = source.timeline()
-    if named == nil, try await reader.first(where: \.changesKeys)?.origin == .emergency,
+    let only: KeyFilter = status.scope.only
+    if named == nil,
+      try await reader.first(where: { $0.changesKeys(matching: only) })?.origin == .emergency,
       status.mode != .overridden
     {
       return
@@ -49,7 +51,7 @@ package struct EmergencyRollback: Sendable {
     {
       return
     }
-    let target = try await RollbackTarget(of: request, at: named, in: reader)
+    let target = try await RollbackTarget(of: request, at: named, in: reader, only: only)
     let commit: String? = Self.commit(namedBy: request, in: clone)
     let lost: LostState? = try await LostState.find(
       for: target, of: request, named: commit, in: clone, of: source)

@@ -148,21 +148,6 @@ package struct Rollback {
       + "values that are rolled back"
   }
 
-  /// Returns the keys outside the source's filter that the rollback changes too, because they share its files.
-  func keysOfOtherSources() throws -> [ConfigPath] {
-    cache.only.isAll ? [] : try changedKeys().filter { !cache.only.contains($0) }
-  }
-
-  /// Returns the keys that the rollback changes, whichever source publishes them.
-  func changedKeys() throws -> [ConfigPath] {
-    guard
-      let old: KeySpace = compileValues(try repository.tree(of: parent), cache: cache.unfiltered)
-        .keySpace,
-      let new: KeySpace = compileValues(files, cache: cache.unfiltered).keySpace
-    else { return [] }
-    return KeySpaceDiff(from: old, to: new).changes.map(\.key)
-  }
-
   /// Returns a rejected commit after `live` with a change that this rollback would make live.
   func carried(of rejected: Set<CommitID>, after live: CommitID) throws -> CommitID? {
     func keys(of commit: CommitID) throws -> KeySpace? {

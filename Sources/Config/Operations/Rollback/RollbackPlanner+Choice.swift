@@ -44,7 +44,7 @@ extension RollbackPlanner {
       if request.point == nil { try source.checkIsCaughtUp() }
       let revision: Int64? = try await source.revision(namedBy: request, in: nil)
       let target = try await RollbackTarget(
-        of: request, at: revision, in: source.timeline(through: revision))
+        of: request, at: revision, in: source.timeline(through: revision), only: cache.only)
       // A mistyped number must not pass for the live state.
       if let revision, target.undone == nil, revision != target.restored.revision,
         try await source.records.entries(at: [revision])[revision]?.correction == nil
@@ -87,7 +87,8 @@ extension RollbackPlanner {
     let reader: TimelineReader = source.timeline(through: state.revision)
     // Before the first record, only Git knows the history.
     guard try await reader.state(age: 1) != nil else { return own }
-    let target = try await RollbackTarget(of: request, at: state.revision, in: reader)
+    let target = try await RollbackTarget(
+      of: request, at: state.revision, in: reader, only: cache.only)
     let whole: Choice = choice(of: target)
     if request.isRestore
       || state.commit == commit && (isHead || state.files.isAhead || !state.lostCommits.isEmpty)

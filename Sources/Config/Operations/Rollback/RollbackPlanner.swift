@@ -46,6 +46,7 @@ package struct RollbackPlanner {
       decision.change = try repository.facts(of: tip).parents.first.map {
         LiveFiles.Rollback(commit: tip, parent: $0)
       }
+      decision.sharedKeys = try keysOfOtherSources(changedBy: tip)
       return await forecasting(decision)
     }
     let live: LiveFiles? = try liveFiles(below: tip)
@@ -63,10 +64,13 @@ package struct RollbackPlanner {
         "files that were not rolled back: " + shortList(of: rollback.untouched))
     }
     decision.preview.note(delegated: rollback.delegated.map(\.text))
-    decision.sharedKeys = try rollback.keysOfOtherSources()
+    decision.sharedKeys = try keysOfOtherSources(from: tip, to: rollback.files)
     decision.preview.note(shared: decision.sharedKeys)
     var approvals: [Approval] = []
     if rollback.changesNothing {
+      // The branch has the rollback already, but other sources may still lack it.
+      decision.sharedKeys = try keysOfOtherSources(
+        changedBy: request.isRestore ? tip : choice.commit)
       if case .revert = goal {
         try await checkHadEffect(choice, reverting: goal)
         decision.change = LiveFiles.Rollback(
@@ -257,7 +261,7 @@ package struct RollbackPlanner {
     if !cache.only.isAll {
       let whole = try await Rollback(
         goal, onto: choice.commit, in: repository, cache: cache.unfiltered)
-      let others: [ConfigPath] = try whole.changedKeys()
+      let others: [ConfigPath] = try keysOfOtherSources(from: choice.commit, to: whole.files)
       guard others.isEmpty else {
         throw OperationError(
           .unknown,
@@ -265,7 +269,8 @@ package struct RollbackPlanner {
             + shortList(of: others.map(\.text)))
       }
     }
-    let latest: Int64? = try await source.timeline().first(where: \.changesKeys)?.revision
+    let latest: Int64? = try await source.timeline().first { $0.changesKeys(matching: cache.only) }?
+      .revision
     throw OperationError(
       .refused,
       "nothing was rolled back, because commit \(choice.commit.short) changed no configuration of source \(source.status.name)"

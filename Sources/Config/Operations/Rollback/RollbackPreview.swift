@@ -85,7 +85,7 @@ package struct RollbackPreview: Sendable {
     guard !keys.isEmpty else { return }
     manualStep = "Change the delegated keys in the source that has them now"
     warnings.append(
-      "not rolled back, since they were delegated or handed over to another source: \(shortList(of: Set(keys).sorted()))"
+      "not rolled back, since they were delegated to another source or left to one: \(shortList(of: Set(keys).sorted()))"
     )
   }
 

@@ -11,10 +11,12 @@ struct RollbackTarget {
 
   /// - Parameter revision: the revision that the request names; nil for the latest change.
   /// - Throws: `OperationError` if there is nothing to return to.
-  init(of request: RollbackRequest, at revision: Int64?, in reader: TimelineReader) async throws {
+  init(of request: RollbackRequest, at revision: Int64?, in reader: TimelineReader, only: KeyFilter)
+    async throws
+  {
     let found: SourceTimeline.State? =
       if let revision { try await reader.state(at: revision) } else {
-        try await reader.first(where: \.changesKeys)
+        try await reader.first { $0.changesKeys(matching: only) }
       }
     // A drift correction has a revision too, but undoing it must not revert the whole commit.
     guard let state: SourceTimeline.State = found,

@@ -60,7 +60,7 @@ struct StoredHistory {
     let contested: Set<[UInt8]> = try await keys(changedBy: kept).intersection(wanted)
     let after: Items = contested.isEmpty ? [:] : try await items(at: undone[0].revision)
     var changes: [StoredChange] = []
-    for change in try await differences(from: 0, to: start) where wanted.contains(change.key) {
+    for change in try await wayBack(to: start, through: undone) where wanted.contains(change.key) {
       guard change.new == nil || change.new?.plaintext != nil else {
         throw OperationError(
           .refused,
@@ -83,7 +83,7 @@ struct StoredHistory {
       ).map(\.key))
     return (
       changes,
-      try await differences(from: 0, to: start, below: TypeMark.prefix).filter {
+      try await wayBack(to: start, through: undone, below: TypeMark.prefix).filter {
         retyped.contains($0.key)
       }
     )
@@ -161,6 +161,28 @@ struct StoredHistory {
       open.subtract(own)
     }
     return false
+  }
+
+  /// Returns the changes that lead back to a revision. A key that a wider scope has added since goes back only as far
+  /// as that, because the store doesn't have its earlier values.
+  ///
+  /// - Parameter states: the states after that revision, latest first.
+  private func wayBack(
+    to revision: Int64, through states: [SourceTimeline.State], below start: String = ""
+  )
+    async throws -> [StoredChange]
+  {
+    var changes: [StoredChange] = try await differences(from: 0, to: revision, below: start)
+    for state in states.reversed() where state.changesScope {
+      let added = Set(
+        try await differences(from: state.revision - 1, to: state.revision, below: start).map(\.key)
+      )
+      changes.removeAll { added.contains($0.key) }
+      changes += try await differences(from: 0, to: state.revision, below: start).filter {
+        added.contains($0.key)
+      }
+    }
+    return changes.sorted { $0.key.lexicographicallyPrecedes($1.key) }
   }
 
   /// Undoes only the fields, items or lines that the revision changed; nil if that is done already.
