@@ -1,6 +1,7 @@
 """Runs scenarios in parallel, each with its own ports, session and time limit."""
 
 import itertools
+import os
 import random
 import socket
 import subprocess
@@ -16,7 +17,7 @@ from scenarios import Scenario
 from test_results import Results
 
 # A scenario that takes longer is stopped, and fails.
-TIME_LIMIT_SECONDS = 960
+TIME_LIMIT_SECONDS = {"quick": 960, "integration": 960, "slow": 3600}
 POLL_SECONDS = 0.1
 # The range is below Linux's ephemeral ports, so an outgoing connection can't take a server's port.
 PORTS = range(10_000, 32_768)
@@ -37,6 +38,12 @@ def free_ports() -> Iterator[int]:
         yield port
 
 
+def cpu_seconds_of_children() -> float:
+    """Returns the CPU time of all child processes that have ended."""
+    times = os.times()
+    return times.children_user + times.children_system
+
+
 def excerpt(output: str) -> str:
     """Returns the cause of a failure, the start of the logs after it, and the last line."""
     marker = output.rfind(FAILURE_MARKER)
@@ -50,13 +57,15 @@ def excerpt(output: str) -> str:
 class ScenarioProcess:
     """A scenario that has been started."""
 
-    def __init__(self, name: str, binary: Path, ports: list[int]) -> None:
-        self.name: str = name
+    def __init__(self, scenario: Scenario, binary: Path, ports: list[int]) -> None:
+        self.name: str = scenario.name
+        self.time_limit: int = TIME_LIMIT_SECONDS[scenario.tier]
         self.started: float = time.monotonic()
+        self.cpu_seconds: float = 0
         # A file, because a daemon that the scenario leaves behind would keep a pipe open.
         self.output = tempfile.TemporaryFile()  # noqa: SIM115 (`finish` closes it)
         self.process: subprocess.Popen[bytes] = subprocess.Popen(
-            [ROOT / "Scripts/scenario.sh", name, binary, *map(str, ports)],
+            [ROOT / "Scripts/scenario.sh", self.name, binary, *map(str, ports)],
             stdout=self.output,
             stderr=subprocess.STDOUT,
             start_new_session=True,
@@ -64,8 +73,12 @@ class ScenarioProcess:
 
     def is_over(self) -> bool:
         """Returns true if the scenario has exited, or has reached its time limit."""
-        is_late = time.monotonic() - self.started > TIME_LIMIT_SECONDS
-        return is_late or self.process.poll() is not None
+        is_late = time.monotonic() - self.started > self.time_limit
+        # A child's CPU time is added to this process's once it is reaped.
+        before = cpu_seconds_of_children()
+        has_exited = self.process.poll() is not None
+        self.cpu_seconds += cpu_seconds_of_children() - before
+        return is_late or has_exited
 
     def finish(self) -> Results:
         """Stops whatever is still running, and prints the outcome."""
@@ -76,7 +89,7 @@ class ScenarioProcess:
             self.output.seek(0)
             output = self.output.read().decode(errors="replace")
         verdict = {0: "passed", None: "timed out"}.get(code, "failed")
-        print(f"{self.name} {verdict} after {seconds:.1f} s")
+        print(f"{self.name} {verdict} after {seconds:.1f} s, with {self.cpu_seconds:.1f} s of CPU")
         if code != 0:
             print(excerpt(output))
         return Results(seconds={self.name: seconds}, failed=[] if code == 0 else [self.name])
@@ -97,7 +110,7 @@ def run(scenarios: list[Scenario], binary: Path, width: int) -> Results:
         while waiting or running:
             while waiting and len(running) < width:
                 own_ports = list(itertools.islice(ports, PORTS_PER_SCENARIO))
-                running.append(ScenarioProcess(waiting.popleft().name, binary, own_ports))
+                running.append(ScenarioProcess(waiting.popleft(), binary, own_ports))
             time.sleep(POLL_SECONDS)
             for process in [each for each in running if each.is_over()]:
                 results.add(process.finish())

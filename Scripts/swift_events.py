@@ -2,6 +2,7 @@
 
 import json
 import math
+from collections import defaultdict
 from pathlib import Path
 from typing import Any, TypeAlias
 
@@ -65,5 +66,25 @@ class EventStream:
         }
 
     def seconds(self) -> dict[str, float]:
-        """Returns how long each test ran. For a parameterized test, that is the sum of its cases."""
-        return {}
+        """Returns how long each test ran. For a test with arguments, that is the sum of its cases.
+
+        All tests report their start when they join one queue, and only a case reports when it
+        leaves. Any other test left no later than those behind it, and its time counts from then.
+        """
+        cases: dict[str, float] = defaultdict(float)
+        first_sign: dict[str, float] = {}
+        for event in self.of_functions("testCaseStarted", "testCaseEnded", "testEnded"):
+            first_sign.setdefault(event["testID"], time_of(event))
+            if event["kind"] != "testEnded":
+                sign = 1 if event["kind"] == "testCaseEnded" else -1
+                cases[event["testID"]] += sign * time_of(event)
+        ends = {event["testID"]: time_of(event) for event in self.of_functions("testEnded")}
+        seconds: dict[str, float] = {}
+        left_queue = math.inf
+        for event in reversed(self.of_functions("testStarted")):
+            test = event["testID"]
+            if test not in ends:
+                continue
+            left_queue = min(left_queue, first_sign[test])
+            seconds[name_of(test)] = cases.get(test, ends[test] - left_queue)
+        return seconds

@@ -30,7 +30,7 @@ import Testing
   func anUnlistedSkipFails(event: String) throws {
     let result = try check(events: run(reporting: event), allowed: "Other.Suite/test()  no disk")
     #expect(result.status == 1)
-    #expect(result.output.contains("error: \(Self.name) did not run"))
+    #expect(result.output.contains("error: \(Self.name) was skipped"))
   }
 
   @Test func aListedSkipPassesAndIsReported() throws {
