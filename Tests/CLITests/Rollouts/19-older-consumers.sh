@@ -12,9 +12,9 @@ start_daemon
 goes_live
 start_watcher /production/
 
-# FORMER names a released binary. Without one, an instance that is no canary gets a record in that release's format.
-if [ -n "${FORMER:-}" ]; then
-  BINARY=$FORMER start_instances api 10
+# BEFORE_ROLLOUTS names the binary of a release without rollouts. Without one, an instance that is no canary gets a record in that release's format.
+if [ -n "${BEFORE_ROLLOUTS:-}" ]; then
+  BINARY=$BEFORE_ROLLOUTS start_instances api 10
 else
   start_instance api-1 --no-record
   eventually seen_is api-1 v1
