@@ -64,8 +64,8 @@ endif
 integration: setup build-tests ## Install the real neighbors and a browser, and run the integration tier. It takes ONLY, too.
 	Scripts/test.py integration
 
-scenarios: setup-slow $(if $(PROGRAM),,build) example ## Run the slow tier. PROGRAM=BINARY tests that binary, and FORMER=BINARY is the last release.
-	$(if $(PROGRAM),TESTED_PROGRAM=$(abspath $(PROGRAM))) $(if $(FORMER),FORMER=$(abspath $(FORMER))) Scripts/test.py slow
+scenarios: setup-slow build-tests example ## Run the slow tier. PROGRAM=BINARY tests that binary, and FORMER=BINARY is release FROM.
+	$(if $(PROGRAM),TESTED_PROGRAM=$(abspath $(PROGRAM))) $(if $(FORMER),FORMER=$(abspath $(FORMER)) FROM=$(FROM)) Scripts/test.py slow
 
 scenario: setup $(if $(PROGRAM),,build) $(call example_for,$(NAME)) ## Run scenarios in turn, with their output: NAME='Sink/*'. PROGRAM=BINARY skips the build.
 	@cd Tests/CLITests && names=$$(awk 'FNR == 1 && /^#!/ { print FILENAME }' $(NAME:.sh=).sh) && [ -n "$$names" ] && for name in $$names; do \

@@ -32,7 +32,15 @@ def succeeds(*command: str | Path) -> Probe:
 
 CONDA_PROGRAMS = ("actionlint", "consul", "docker-compose", "gitea", "helm", "traefik", "vault")
 SYSTEM_PROGRAMS = ("age", "chromium", "go", "javac", "jsonnet", "mvn", "nginx", "node", "sshd")
-PYTHON_ENVIRONMENTS = ("browser", "consul", "consumers", "etcd3", "kubernetes", "secrets", "servers")
+PYTHON_ENVIRONMENTS = (
+    "browser",
+    "consul",
+    "consumers",
+    "etcd3",
+    "kubernetes",
+    "secrets",
+    "servers",
+)
 
 TOOLS: dict[str, Probe] = {
     **{name: installed(f"{name}/bin/{name}") for name in CONDA_PROGRAMS},

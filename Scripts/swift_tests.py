@@ -1,6 +1,7 @@
 """Selects Swift tests by their traits, runs them, and stops a run that hangs."""
 
 import contextlib
+import functools
 import os
 import re
 import subprocess
@@ -20,6 +21,7 @@ STALL_SECONDS = 1000
 ATTRIBUTE = re.compile(r"^ *@(?:Suite|Test)\((.*?)\b(struct|func) (\w+)", re.DOTALL | re.MULTILINE)
 
 
+@functools.cache
 def marked(trait: str) -> str:
     """Returns a pattern for the start of the ID of each test that has a trait."""
     names = [

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs a tier of the tests, or the tests that match a name. They must be built.
 
-The trait `.integration` puts a Swift test in the integration tier, and every other one is in the
-quick tier. A scenario names its tier in its header. So the tiers together run each test once.
+The traits `.integration` and `.slow` put a Swift test in those tiers, and every other one is in the
+quick tier. A scenario names its tier in its header, so the tiers run each test once.
 """
 
 import argparse
@@ -24,6 +24,12 @@ from test_results import Results
 WIDTH = 3 * len(os.sched_getaffinity(0))
 # Tests that depend on a short real time limit run after all others, and only this many at a time.
 TIMED_WIDTH = 2
+# The traits that the Swift tests of each tier have, or lack.
+TRAITS = {
+    "quick": {"integration": False, "slow": False},
+    "integration": {"integration": True, "slow": False},
+    "slow": {"slow": True},
+}
 
 
 class Run:
@@ -46,12 +52,10 @@ class Run:
         # `ONLY` builds the binary only for the tests of the CLI.
         has_binary = os.environ.get("ONLY", "") in ("", "CLI")
         own = [each for each in self.scenarios if each.tier == tier and has_binary]
-        is_integration = tier == "integration"
         results = Results()
         for is_timed, width in ((False, WIDTH), (True, TIMED_WIDTH)):
-            if tier != "slow":
-                traits = {"integration": is_integration, "timed": is_timed}
-                results.add(self.program.run(swift_tests.selection(traits), width, is_integration))
+            selection = swift_tests.selection(TRAITS[tier] | {"timed": is_timed})
+            results.add(self.program.run(selection, width, integration=tier != "quick"))
             selected = [each for each in own if each.is_timed == is_timed]
             results.add(scenario_runner.run(selected, self.binary, width))
         return results

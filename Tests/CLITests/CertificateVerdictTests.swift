@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// Compares the verdicts of etcd and configsync on generated certificates.
-@Suite(.integration) struct CertificateVerdictTests {
+@Suite(.slow) struct CertificateVerdictTests {
   private static let etcd: String = repository.path + "/.build-etcd/newest/usr/bin/etcd"
 
   @Test(.enabled(if: FileManager.default.fileExists(atPath: etcd)))

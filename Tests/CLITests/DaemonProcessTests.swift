@@ -8,7 +8,7 @@ import Testing
 /// compete.
 ///
 /// The time limits only end a hang. The cases are CPU-bound and share two cores, so one can take ten minutes.
-@Suite(.integration) struct DaemonProcessTests {
+@Suite(.slow) struct DaemonProcessTests {
   private static let bundle = ExternalSuite.kubernetesHistory.url.path
   /// `make daemon-history` runs the same kills and races over more commits.
   private static let isLong: Bool = ProcessInfo.processInfo.environment["LONG_HISTORY"] != nil

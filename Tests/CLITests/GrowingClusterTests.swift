@@ -5,7 +5,7 @@ import Testing
 
 /// Test of a cluster of processes that grows, loses a member for good, and shrinks, while a client
 /// writes.
-@Suite(.integration) struct GrowingClusterTests {
+@Suite(.slow) struct GrowingClusterTests {
   @Test(.timeLimit(.minutes(10)))
   func nothingAcknowledgedIsLostWhileTheClusterGrowsAndShrinks() async throws {
     let cluster = try ProcessCluster(["a", "b", "c", "d", "e", "f", "g"])

@@ -25,13 +25,13 @@ struct ManualTests {
     }
   }
 
-  @Test(.integration, .needsNamespaces, arguments: try pages(timed: false))
+  @Test(.slow, .needsNamespaces, arguments: try pages(timed: false))
   func everyExampleWorks(page: String) async throws {
     try await runExamples(of: page)
   }
 
   @Test(
-    .integration, .timed("each page names its limit"), .needsNamespaces,
+    .slow, .timed("each page names its limit"), .needsNamespaces,
     arguments: try pages(timed: true))
   func everyTimedExampleWorks(page: String) async throws {
     try await runExamples(of: page)

@@ -4,7 +4,7 @@ import Testing
 
 /// Test with Patroni, which keeps its state in etcd. The member has its own process: in a process
 /// with other tests an answer may take five seconds, after which Patroni gives up.
-@Suite(.integration, .timed("Patroni demotes a primary after 5 s without the store"))
+@Suite(.slow, .timed("Patroni demotes a primary after 5 s without the store"))
 struct PatroniTests {
   /// Returns true if Patroni is installed where its user can read it. PostgreSQL does not run as root.
   private static func isUsable() throws -> Bool {

@@ -6,7 +6,7 @@ import Testing
 
 /// Test of three members that change from clear text to TLS, and then to a new authority, while a client
 /// writes. `Documentation/tls.md` describes the same steps.
-@Suite(.integration) struct TLSMigrationTests {
+@Suite(.slow) struct TLSMigrationTests {
   private static let names = ["a", "b", "c"]
 
   /// The URLs and files of a phase, for each member.

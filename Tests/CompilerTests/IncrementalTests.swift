@@ -82,7 +82,7 @@ import Testing
     #expect(found.keySpace == nil)
   }
 
-  @Test(arguments: 0..<8)
+  @Test(.integration, arguments: 0..<8)
   func aCacheChangesNothing(seed: UInt64) {
     var random = SeededRandomNumbers(seed: seed)
     let cache = CompileCache()
@@ -122,7 +122,7 @@ import Testing
   }
 
   /// Values that other processes have stored, complete or truncated, do not change the result.
-  @Test(arguments: 0..<4)
+  @Test(.integration, arguments: 0..<4)
   func whatIsStoredChangesNothing(seed: UInt64) {
     var random = SeededRandomNumbers(seed: seed)
     let shelf = Shelf()
@@ -165,7 +165,7 @@ import Testing
     ],
   ]
 
-  @Test(.integration, arguments: 0..<3)
+  @Test(.slow, arguments: 0..<3)
   func aCacheKnowsWhatDependsOnWhat(seed: UInt64) {
     var random = SeededRandomNumbers(seed: seed)
     let cache = CompileCache()

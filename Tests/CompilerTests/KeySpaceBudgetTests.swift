@@ -1,5 +1,6 @@
 import ConfigModel
 import Jsonnet
+import TestSupport
 import Testing
 
 @testable import Compiler
@@ -47,7 +48,7 @@ struct KeySpaceBudgetTests {
   }
 
   /// If comparing all paths with all patterns would take hours, the compiler does not begin.
-  @Test func pathsAndPatternsTogetherHaveALimit() {
+  @Test(.integration) func pathsAndPatternsTogetherHaveALimit() {
     let pattern = "xxxxxxx" + String(repeating: "{a,b}", count: 8) + "*"
     func settings(_ rules: Int) -> String {
       "apiVersion: configsync/v1\nfiles:\n"

@@ -44,7 +44,7 @@ struct ValueEditTests {
   }
 
   /// Edits one route of a table, and then keeps, undoes or replaces that edit among edits of other routes and fields.
-  @Test(arguments: RouteTable.Format.allCases, 1...8 as ClosedRange<UInt64>)
+  @Test(.integration, arguments: RouteTable.Format.allCases, 1...8 as ClosedRange<UInt64>)
   func anUnrelatedEditNeverChangesTheAnswer(format: RouteTable.Format, seed: UInt64) {
     var random = SeededRandomNumbers(seed: seed)
     for round in 0..<60 {

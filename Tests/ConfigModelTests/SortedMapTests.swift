@@ -35,7 +35,7 @@ import Testing
 
   /// Compares random versions of a map with a dictionary: small and large maps, with few and many
   /// changes.
-  @Test(arguments: 0..<20)
+  @Test(.integration, arguments: 0..<20)
   func versionsAreAsADictionary(seed: UInt64) {
     var random = SeededRandomNumbers(seed: seed)
     let span = [10, 600, 3000, 20_000].randomElement(using: &random) ?? 10

@@ -59,7 +59,7 @@ struct ShallowSourceTests {
     await #expect(throws: GitError.self) { try await followed.tip() }
   }
 
-  @Test func itAnswersAsAWholeOne() async throws {
+  @Test(.slow) func itAnswersAsAWholeOne() async throws {
     let remote = try GitServers.daemon(folder.path, scratch: folder.path)
     let whole = try await source(remote.url, depth: nil)
     let tip = try await whole.tip()

@@ -101,7 +101,7 @@ import Testing
     }
   }
 
-  @Test func requestsAreReadAsByProtobuf() throws {
+  @Test(.integration) func requestsAreReadAsByProtobuf() throws {
     var random = SeededRandomNumbers(seed: 20)
     var read = 0
     for _ in 0..<20_000 {

@@ -229,7 +229,9 @@ struct GitMirrorTests {
   }
 
   /// A fetch fails if its connection is cut, corrupted or stalled, and nothing of it is served.
-  @Test(arguments: ["cut:0", "cut:500", "cut:20000", "corrupt:700", "corrupt:30000", "stall:600"])
+  @Test(
+    .integration,
+    arguments: ["cut:0", "cut:500", "cut:20000", "corrupt:700", "corrupt:30000", "stall:600"])
   func aFaultOnTheWayChangesNothing(fault: String) async throws {
     let origin = try Origin()
     let scratch = origin.scratch.path

@@ -59,7 +59,7 @@ struct MirrorMaintenanceTests {
     return String(decoding: try found.bytes(), as: UTF8.self)
   }
 
-  @Test(arguments: corruptions, [true, false])
+  @Test(.integration, arguments: corruptions, [true, false])
   func aCorruptMirrorIsFetchedAgain(command: String, whileOpen: Bool) async throws {
     let origin = try Origin()
     var mirror: GitMirror? = try origin.mirror()
@@ -118,7 +118,7 @@ struct MirrorMaintenanceTests {
   }
 
   /// Each `apply` opens the mirror, fetches once and exits.
-  @Test func shortLivedProcessesRepack() async throws {
+  @Test(.integration) func shortLivedProcessesRepack() async throws {
     let origin = try Origin()
     for number in 1...GitMirror.packLimit + 2 {
       try origin.git.commit(["a.yaml": "x: \(number)\n"], "Change")

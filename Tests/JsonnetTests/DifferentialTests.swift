@@ -5,7 +5,7 @@ import Testing
 
 /// A comparison of `JsonnetEvaluator` with Debian's `jsonnet` program: both must give the same
 /// values and the same errors.
-@Suite(.integration, .onSeparateThreads) struct DifferentialTests {
+@Suite(.slow, .onSeparateThreads) struct DifferentialTests {
   private static let variables = [
     (name: "namespace", value: "production"),
     (name: "file", value: "config/production/main.jsonnet"),

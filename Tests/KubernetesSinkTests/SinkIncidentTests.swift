@@ -9,7 +9,7 @@ import Testing
 struct SinkIncidentTests {
   /// Invariants: a rollback stays, only a harmful value is taken back, an acceptance is true of every pod, and the
   /// last good commit arrives once the workloads are healthy.
-  @Test(.integration) func noIncidentUndoesARollbackOrLosesAGoodCommit() {
+  @Test(.slow) func noIncidentUndoesARollbackOrLosesAGoodCommit() {
     let harmful: [UInt8] = [ModelDeployment.crashingValue, ModelDeployment.hangingValue]
     let seeds: UInt64 =
       ProcessInfo.processInfo.environment["MODEL_SEEDS"].flatMap { UInt64($0) } ?? 300
@@ -151,7 +151,7 @@ struct SinkIncidentTests {
         ))
   }
 
-  @Test func byDefaultTheObjectsFollowTheLiveKeysWhateverThePodsDo() {
+  @Test(.integration) func byDefaultTheObjectsFollowTheLiveKeysWhateverThePodsDo() {
     for seed in 0..<UInt64(300) {
       var random = SeededRandomNumbers(seed: seed)
       var cluster: ModelCluster = .running(10, replicas: 2, fallsBack: false)

@@ -18,7 +18,7 @@ struct SinkStateTests {
 
   /// Invariants: no pod starts with a mix of two commits, and an acceptance means that all objects
   /// and pods have the goal.
-  @Test func anAcceptanceIsTrueUnderCrashesFailedWritesAndDrift() {
+  @Test(.integration) func anAcceptanceIsTrueUnderCrashesFailedWritesAndDrift() {
     for seed in 0..<UInt64(300) {
       var random = SeededRandomNumbers(seed: seed)
       var cluster = ModelCluster()

@@ -10,7 +10,7 @@ import Testing
 
 @Suite(.onSeparateThreads) struct MemberReaderTests {
   /// Each revision of a random history is compared with a dictionary, for a user who may read a part.
-  @Test(.integration, arguments: 1...3 as ClosedRange<UInt64>) func aViewerSeesWhatAModelHas(
+  @Test(.slow, arguments: 1...3 as ClosedRange<UInt64>) func aViewerSeesWhatAModelHas(
     seed: UInt64
   )
     async throws

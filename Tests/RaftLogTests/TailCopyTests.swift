@@ -49,7 +49,7 @@ import Testing
     return (files, ends)
   }
 
-  @Test func aFlippedByteOfTheLastBatchTakesNothing() throws {
+  @Test(.integration) func aFlippedByteOfTheLastBatchTakesNothing() throws {
     let (files, ends) = try batches()
     let slots = LogFormat.markerOffsets.flatMap { $0..<$0 + TailMarker.bytes + 400 }
     for offset in slots + Array(ends[1]..<ends[2]) {
@@ -99,7 +99,7 @@ import Testing
   }
 
   /// After a crash, any part of the marker and any part of the batch may be on the disk.
-  @Test func aCrashInTheMiddleOfAWriteIsNoDamage() throws {
+  @Test(.integration) func aCrashInTheMiddleOfAWriteIsNoDamage() throws {
     let (files, ends) = try batches()
     let (before, after) = (files[1], files[2])
     let slot = try #require(

@@ -199,7 +199,7 @@ private struct World {
 }
 
 @Suite(.onSeparateThreads) struct RaftSimulationTests {
-  @Test(arguments: 0..<40)
+  @Test(.integration, arguments: 0..<40)
   func membersStayEqualUnderFaults(block: UInt64) {
     for seed in block * 5..<block * 5 + 5 {
       var world = World(seed: seed + 1)

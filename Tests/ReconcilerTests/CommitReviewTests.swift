@@ -32,7 +32,7 @@ struct CommitReviewTests {
     files[name] = Self.files[name]?.randomElement(using: &random) ?? nil
   }
 
-  @Test func randomHistoriesAreJudgedAlike() async throws {
+  @Test(.integration) func randomHistoriesAreJudgedAlike() async throws {
     var random = SeededRandomNumbers(seed: 18)
     var verdicts = [true: 0, false: 0]
     for _ in 0..<60 {

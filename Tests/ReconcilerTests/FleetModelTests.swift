@@ -8,7 +8,7 @@ import Testing
 /// 1. No harmful value passes, and at least 99 % of the harmless ones do without an operator.
 /// 2. New instances never take the candidate away from all of the longest-running canaries.
 /// 3. A step selects little more than its share.
-@Suite(.integration) struct FleetModelTests {
+@Suite(.slow) struct FleetModelTests {
   private static let seeds: UInt64 =
     ProcessInfo.processInfo.environment["MODEL_SEEDS"].flatMap { UInt64($0) } ?? 18
 

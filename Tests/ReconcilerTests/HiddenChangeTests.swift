@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 
 /// Tests of `owners` for changes that pass through commits that don't compile.
-@Suite(.integration) struct HiddenChangeTests {
+@Suite(.slow) struct HiddenChangeTests {
   @Test(arguments: [true, false])
   func aKeysAuthorCountsAndNotTheMerger(isOwner: Bool) async throws {
     var history = try await MergeHistory(.owners)

@@ -8,7 +8,7 @@ import Testing
 struct MemoryTests {
   /// Compares a reconciler that does all runs in one store with new ones that do a run each in
   /// another. Both stores get the same changes by other clients.
-  @Test func aReconcilerThatRemembersEndsWhereANewOneDoes() async throws {
+  @Test(.slow) func aReconcilerThatRemembersEndsWhereANewOneDoes() async throws {
     for seed in 0..<150 {
       var random = SeededRandomNumbers(seed: UInt64(seed))
       let source = SharedSource()

@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// Tests of every way in which an owner can merge a pull request of the console, and of the repairs.
-@Suite(.integration) struct MergeMatrixTests {
+@Suite(.slow) struct MergeMatrixTests {
   private typealias Person = MergeHistory.Person
 
   enum Method: CaseIterable {

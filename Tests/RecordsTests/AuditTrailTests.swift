@@ -56,7 +56,7 @@ struct AuditTrailTests {
     #expect(!changes.isComplete && matches == [.yes, .yes, .unknown, .no])
   }
 
-  @Test(arguments: 1...2 as ClosedRange<UInt64>)
+  @Test(.integration, arguments: 1...2 as ClosedRange<UInt64>)
   func aCursorReturnsEveryEntryOnceFromAnyRevision(seed: UInt64) async throws {
     var random: SeededRandomNumbers = SeededRandomNumbers(seed: seed)
     var applications: [String: [Int64]] = [:]

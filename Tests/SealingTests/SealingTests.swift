@@ -55,7 +55,7 @@ import TextCoding
   }
 
   /// An attacker can mend the checksum, so these values have a right one.
-  @Test(.integration, arguments: SealingAlgorithm.allCases) func noForgedValueOpens(
+  @Test(.slow, arguments: SealingAlgorithm.allCases) func noForgedValueOpens(
     _ algorithm: SealingAlgorithm
   )
     throws

@@ -16,7 +16,7 @@ import Testing
 struct ClusterEndToEndTests {
   private func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
 
-  @Test func aCommitOfTenThousandKeysIsOneRevisionAndOneBatch() async throws {
+  @Test(.integration) func aCommitOfTenThousandKeysIsOneRevisionAndOneBatch() async throws {
     let git = try GitFixture()
     let count = 10_000
     let yaml = (0..<count).map { "key\($0): value \($0)\n" }.joined()
@@ -90,7 +90,7 @@ struct ClusterEndToEndTests {
   /// Bundle with the history of a real organisation.
   private static let bundle = ExternalSuite.kubernetesHistory.url.path
 
-  @Test(.integration, .needs(.kubernetesHistory))
+  @Test(.slow, .needs(.kubernetesHistory))
   func aRealHistoryEndsEqualOnEveryMember() async throws {
     let folder = try TemporaryFolder()
     let clone = folder.path + "/clone"
@@ -127,7 +127,7 @@ struct ClusterEndToEndTests {
     }
   }
 
-  @Test func withoutAQuorumWritesSaySoAndStaleReadsServe() async throws {
+  @Test(.integration) func withoutAQuorumWritesSaySoAndStaleReadsServe() async throws {
     try await ClusterFixture().run { cluster in
       try await withConfigClient(
         endpoints: cluster.fixture.members[0].listenClientURLs, timeout: .patience

@@ -108,7 +108,8 @@ struct EncryptedClusterTests {
   }
 
   /// Puts that the store refuses, because another member's came first, must be retried and applied once.
-  @Test(.timeLimit(.minutes(10)), arguments: [1, 3]) func concurrentPutsOfAKeyAreEachAppliedOnce(
+  @Test(.integration, .timeLimit(.minutes(10)), arguments: [1, 3])
+  func concurrentPutsOfAKeyAreEachAppliedOnce(
     members: Int
   ) async throws {
     try await Setup().fixture().run { cluster in

@@ -53,7 +53,9 @@ struct ForcedClusterTests {
     }
   }
 
-  @Test(.timeLimit(.minutes(5))) func aSurvivorKeepsItsKeysAndServesAlone() async throws {
+  @Test(.integration, .timeLimit(.minutes(5))) func aSurvivorKeepsItsKeysAndServesAlone()
+    async throws
+  {
     let fixture = try await ForcedClusterTests.stoppedCluster()
     let former = try ForcedClusterTests.cluster(of: fixture)
     let forced = ForcedClusterTests.survivor(of: fixture, force: true)
@@ -87,7 +89,7 @@ struct ForcedClusterTests {
   }
 
   /// - Parameter moved: number of parts that were in place when the process died.
-  @Test(.timeLimit(.minutes(5)), arguments: 0...2)
+  @Test(.integration, .timeLimit(.minutes(5)), arguments: 0...2)
   func anInterruptedExchangeIsFinishedByTheNextStart(moved: Int) async throws {
     let fixture = try await ForcedClusterTests.stoppedCluster()
     let options = ForcedClusterTests.survivor(of: fixture, force: true).members[0]

@@ -107,7 +107,7 @@ import Testing
     }
   }
 
-  @Test(.integration) func snapshotsAreWholeAndInOrderWhileMembersFailAndHistoryIsCompacted()
+  @Test(.slow) func snapshotsAreWholeAndInOrderWhileMembersFailAndHistoryIsCompacted()
     async throws
   {
     try await run(members: 3) { cluster, client, settings in

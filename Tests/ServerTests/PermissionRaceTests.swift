@@ -62,7 +62,7 @@ struct PermissionRaceTests {
 
   /// Each allowed write lies at a revision at which the right was there, whatever the order was in which
   /// the requests arrived.
-  @Test func theLogDecidesWhichCameFirst() async throws {
+  @Test(.slow) func theLogDecidesWhichCameFirst() async throws {
     try await ClusterFixture(count: 3).run { cluster in
       let endpoints = cluster.fixture.endpoints
       try await prepare(endpoints)

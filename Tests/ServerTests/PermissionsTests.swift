@@ -142,7 +142,7 @@ struct PermissionsTests {
     }
   }
 
-  @Test(arguments: ["ES256", "EdDSA", "HS256"])
+  @Test(.integration, arguments: ["ES256", "EdDSA", "HS256"])
   func tokensMaySayThemselvesWhoHoldsThem(method: String) async throws {
     let folder = try TemporaryFolder()
     let path = folder.path + "/key.pem"

@@ -1,6 +1,7 @@
 import Foundation
 import HostSystem
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Sidecar
@@ -95,7 +96,7 @@ struct DirectoryTargetTests {
     #expect((out / "..data/s").status?.mode == 0o700)
   }
 
-  @Test func readersSeeNoGapAndNoMixture() async throws {
+  @Test(.integration) func readersSeeNoGapAndNoMixture() async throws {
     try await install(["a": "0", "s/b": "0"])
     let isDone: Atomic<Bool> = Atomic(false)
     let fixture: RenderFixture = fixture

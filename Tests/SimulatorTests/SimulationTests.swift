@@ -15,7 +15,7 @@ struct SimulationTests {
     return await onThread { Simulation(chosen).run(in: path) }
   }
 
-  @Test(arguments: [UInt64](1...6))
+  @Test(.integration, arguments: [UInt64](1...6))
   func aSeedKeepsEveryPromiseAndIsTheSameTwice(seed: UInt64) async throws {
     let first = try await run(seed)
     #expect(first.failure == nil)
@@ -31,7 +31,7 @@ struct SimulationTests {
     #expect(try await run(3, events: 100).events == 100)
   }
 
-  @Test func aWipedMemberIsRefusedAndReplaced() async throws {
+  @Test(.integration) func aWipedMemberIsRefusedAndReplaced() async throws {
     let folder = try TemporaryFolder()
     var options = SimulationOptions(
       seed: 1, with: [.wipes], without: Set(Fault.allCases).subtracting([.wipes]))
@@ -45,7 +45,7 @@ struct SimulationTests {
     #expect(result.coverage["recoveries"] == result.coverage["wiped disks"])
   }
 
-  @Test(arguments: [UInt64](1...2))
+  @Test(.integration, arguments: [UInt64](1...2))
   func rolloutsKeepTheirInvariantsAndAreTheSameTwice(seed: UInt64) async {
     let simulation: Simulation = Simulation(SimulationOptions(seed: seed))
     let first: SimulationResult = await onThread { simulation.runRollouts() }

@@ -55,7 +55,9 @@ struct NewestKeysTests {
   }
 
   /// A read from memory must give the same result as a read from the database.
-  @Test(arguments: [(0, "k"), (20_000, "k"), (Int.max, "k"), (Int.max, "/.configsync/sources/s/k")])
+  @Test(
+    .integration,
+    arguments: [(0, "k"), (20_000, "k"), (Int.max, "k"), (Int.max, "/.configsync/sources/s/k")])
   func theKeysInMemoryAreThoseOfTheDatabase(longValueBytes: Int, prefix: String) throws {
     var random = SeededRandomNumbers(seed: 7)
     let store = try AppliedStore(longValueBytes: longValueBytes)

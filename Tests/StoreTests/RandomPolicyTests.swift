@@ -72,7 +72,7 @@ struct RandomPolicyTests {
     }
   }
 
-  @Test func theClusterAgreesWithTheReference() throws {
+  @Test(.integration) func theClusterAgreesWithTheReference() throws {
     let store = try AppliedStore()
     var requests = Requests()
     var permissions: [Permission] = []

@@ -8,6 +8,13 @@ extension Trait where Self == ConditionTrait {
       if: ProcessInfo.processInfo.environment["INTEGRATION"] == "1",
       "it runs with 'make integration', or with INTEGRATION=1")
   }
+
+  /// Leaves a test or suite to `make scenarios`, because CI has no time for it.
+  package static var slow: Self {
+    .enabled(
+      if: ProcessInfo.processInfo.environment["INTEGRATION"] == "1",
+      "it runs with 'make scenarios', or with INTEGRATION=1")
+  }
 }
 
 extension Trait where Self == Comment {

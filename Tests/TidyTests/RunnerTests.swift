@@ -35,23 +35,25 @@ import Testing
   }
 
   @Test func eachTestRunsOnceAndTheTimedOnesLast() throws {
-    for suite in ["CLITests/Patroni", "CLITests/Manual", "TidyTests/Runner"] {
+    for suite in ["CLITests/Patroni", "CLITests/Manual", "CLITests/AccessFile", "TidyTests/Runner"]
+    {
       try project.copy("Tests/\(suite)Tests.swift")
     }
     let width: String = "$SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH"
     try project.setTestProgram(#"printf '%s\n' "run $INTEGRATION \#(width) $*"; exit 69"#)
-    let runs: [[String]] = try ["quick", "integration"].flatMap { tier in
+    let runs: [[String]] = try ["quick", "integration", "slow"].flatMap { tier in
       try project.run([tier]).output.split(separator: "\n").filter { $0.hasPrefix("run ") }
         .map { $0.components(separatedBy: " ") }
     }
-    try #require(runs.map { $0[1] } == ["0", "0", "1", "1"])
-    #expect([runs[1][2], runs[3][2]] == ["2", "2"])
+    try #require(runs.map { $0[1] } == ["0", "0", "1", "1", "1", "1"])
+    #expect([1, 3, 5].allSatisfy { runs[$0][2] == "2" })
     let expected: [(test: String, run: Int)] = [
       ("CLITests.ManualTests/anotherTest()", 0),
       ("TidyTests.RunnerTests/aRunThatHangsIsStoppedAndNamesItsTest()", 1),
-      ("CLITests.ManualTests/everyExampleWorks(page:)", 2),
-      ("CLITests.ManualTests/everyTimedExampleWorks(page:)", 3),
-      ("CLITests.PatroniTests/patroniFailsOver(overTLS:)", 3),
+      ("CLITests.AccessFileTests/rolesOfAnEtcdComeFromGit()", 2),
+      ("CLITests.ManualTests/everyExampleWorks(page:)", 4),
+      ("CLITests.ManualTests/everyTimedExampleWorks(page:)", 5),
+      ("CLITests.PatroniTests/patroniFailsOver(overTLS:)", 5),
     ]
     for (test, run) in expected {
       #expect(try runs.indices.filter { try selects(test, with: runs[$0]) } == [run], "\(test)")
@@ -65,7 +67,7 @@ import Testing
   }
 
   @Test func theSlowestTestsAreListedWithoutTheirTimeInTheQueue() throws {
-    // The first test runs for 60 s. The others wait for 10 s, and then take a second each.
+    // The first test ends after 60 s, and was certainly running when the second one ended.
     let names: [String] = (10...34).map { "A.B/test\($0)()" }
     var events: [String] = names.map { Project.declaration(of: $0) }
     events += names.map { Project.event("testStarted", of: $0) }
@@ -75,7 +77,7 @@ import Testing
     let lines: [Substring] = try project.run(["quick"]).output.split(separator: "\n")
       .filter { $0.contains(" s  A.B/") }
     #expect(lines.count == 20)
-    #expect(lines.first?.hasSuffix("60.0 s  A.B/test10()") == true)
+    #expect(lines.first?.hasSuffix("49.0 s  A.B/test10()") == true)
     #expect(!lines.contains { $0.contains("34.0 s") })
   }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: etcd
 # The audit trail on a real etcd, whose watches don't say when they have delivered all past changes.
 # shellcheck source=Tests/CLITests/Audit/audit.sh

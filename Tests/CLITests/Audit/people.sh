@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # All commands name the same author of a merge, and lead to the commit behind a problem.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # Once a password is sealed, no command shows its earlier plaintext or a copy, even after the key is gone.
 # shellcheck source=Tests/CLITests/Console/console.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: chromium gitea python:browser
 # At a real Gitea, an edit in the console or by `set` becomes one pull request, which changes one environment.
 # shellcheck source=Tests/CLITests/Console/gitea-source.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # For each example repository and each format, `render --repo` writes what `render` gets from a cluster.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: namespaces
 # Every command that a message recommends is accepted. Some start servers, so the scenario has its own network.
 [ -n "${HAS_NETWORK:-}" ] || HAS_NETWORK=1 exec unshare -rn bash "$0" "$@"

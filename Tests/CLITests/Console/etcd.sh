@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: chromium etcd python:browser
 # The console of a reconciler for a real etcd, which has secrets in clear text.
 # shellcheck source=Tests/CLITests/Console/console.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: python:browser
 # `login` and `logout` with a strict issuer: refreshes, precedence, other clusters, and a console with several issuers.
 # shellcheck source=Tests/CLITests/Console/sso.sh

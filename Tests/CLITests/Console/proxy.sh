@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: nginx
 # Without authentication, the console refuses requests that nginx relays, also with its default settings.
 # shellcheck source=Tests/CLITests/Console/console.sh

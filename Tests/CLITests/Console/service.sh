@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: chromium python:browser
 # The page of a service, for an administrator and for a team that may read only some of its environments.
 # shellcheck source=Tests/CLITests/Console/console.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: chromium python:browser
 # Diffs, prefixes and "Sync now", with a reconciler in another process that would poll only once an hour.
 # shellcheck source=Tests/CLITests/Console/console.sh

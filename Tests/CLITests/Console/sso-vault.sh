@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: vault
 # Vault as the issuer, behind a private CA: the console and `login` across key rotations, with roles from a group.
 # shellcheck source=Tests/CLITests/Console/sso.sh

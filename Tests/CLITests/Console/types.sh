@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # The console shows the type of a value and a change of it, and never lists type marks as keys.
 # shellcheck source=Tests/CLITests/Console/console.sh

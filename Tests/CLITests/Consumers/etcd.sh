@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: etcd
 # A consumer works with a real etcd, also after a restore, where the id stays and the revisions go back.
 # shellcheck source=Tests/CLITests/scenario.sh

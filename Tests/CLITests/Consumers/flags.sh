@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: python:consumers
 # flagd's provider for Python evaluates a flag that a commit has just changed.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # timed: a program must be killed before a lease of 10 s expires
 # `lock` never lets its program, or a descendant that it was asked to stop, outlive the lock.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: namespaces
 # `render` writes into a directory that is a mount point, and names the mount of a single file at its start.
 # shellcheck disable=SC2016 # Other shells expand the variables in single quotes.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # A consumer loses nothing through a compaction, a lost token, a restore and new certificates.
 # shellcheck source=Tests/CLITests/scenario.sh

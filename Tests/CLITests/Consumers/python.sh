@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: python:etcd3
 # The example in Python follows commits with an etcd client.
 # shellcheck source=Tests/CLITests/scenario.sh

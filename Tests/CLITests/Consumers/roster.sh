@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # timed: a record expires after 10 s, and a job has 2 s to record its completion
 # A roster costs no write per heartbeat, doesn't grow with restarts, and shows an instance that has vanished.

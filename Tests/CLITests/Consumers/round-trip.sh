@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: docker-compose etcd newest-node python:consumers
 # Documents come back from every format as they were committed, on both stores. `make scenario NAME=Consumers/round-trip DOCUMENTS=300` runs more of them.
 # shellcheck source=Tests/CLITests/scenario.sh

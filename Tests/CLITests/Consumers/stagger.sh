@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # Ten instances of `exec` restart one at a time. A commit that crashes the program takes down only one of them.
 # shellcheck disable=SC2016 # Other shells expand the variables in single quotes.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: traefik
 # Traefik routes by the keys of the example, and follows a commit.
 # shellcheck source=Tests/CLITests/scenario.sh

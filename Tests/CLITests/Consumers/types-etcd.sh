@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: etcd
 # Type marks on a real etcd: an upgrade, changes of type, a large commit, drift and removal.
 # shellcheck source=Tests/CLITests/Consumers/marks.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # A daemon without free descriptors reports an error, refuses no valid commit, and recovers or exits.
 # shellcheck source=Tests/CLITests/Daemon/remote.sh

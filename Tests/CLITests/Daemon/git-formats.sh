@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: newest-git
 # Clones in the formats of a current Git are validated, applied and rolled back like any other.
 # shellcheck source=Tests/CLITests/scenario.sh

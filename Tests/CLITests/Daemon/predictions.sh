@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # The checks of a pull request that is behind main, and the commands that errors recommend.
 # shellcheck source=Tests/CLITests/scenario.sh

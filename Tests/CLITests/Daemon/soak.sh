@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # timed: each process must be idle once within a second of samples
 # The short form of `make bench NAME=soak`. It finds leaks of descriptors and packs, and large leaks of memory.

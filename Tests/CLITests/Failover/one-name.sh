@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: namespaces
 # timed: each member must respond within 0.8 s of the first
 # Commands that query every member find each once behind a name with several addresses.

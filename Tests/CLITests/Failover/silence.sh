@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: namespaces
 # timed: a lease of 10 s must outlast each failover
 # A frozen member holds up neither commands nor consumers, a name stands for all of its addresses while TLS verifies the

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: gitea
 # With a real Gitea: webhooks, statuses, a required check that admits only valid pull requests, and comments.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: etcd
 # A one-line change of a large access.yaml takes few requests, on the built-in store and on etcd.
 # shellcheck source=Tests/CLITests/scenario.sh

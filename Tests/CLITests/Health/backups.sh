@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # A failed or overdue backup is a problem everywhere, until a later one succeeds. The latest one restores.
 # shellcheck source=Tests/CLITests/Health/health.sh

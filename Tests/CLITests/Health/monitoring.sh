@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: prometheus
 # The shipped alerts pass their unit tests and are in the manual, and new processes export every series that they use.
 # shellcheck source=Tests/CLITests/Health/health.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # Revoking an intermediate CA closes its connections and resumable sessions, although the CA file is corrupt at that time.
 # shellcheck source=Tests/CLITests/scenario.sh

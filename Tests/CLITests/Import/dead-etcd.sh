@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: etcd
 # The database of a killed etcd is restored with --skip-hash-check. A broken snapshot is refused even then.
 # shellcheck source=Tests/CLITests/scenario.sh

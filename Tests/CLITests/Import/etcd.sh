@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: etcd python:etcd3
 # After an import of 10,000 keys from etcd the plan is empty, and an edit changes one key.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: helm
 # Random values give the same keys however their YAML is spelled, and Helm agrees. SEEDS=500 is the long form.
 # shellcheck source=Tests/CLITests/scenario.sh

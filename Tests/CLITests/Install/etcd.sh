@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: newest-etcd
 # A backup of the newest etcd is restored here, changed, and restored there. Both hold the same each time.
 # shellcheck source=Tests/CLITests/scenario.sh

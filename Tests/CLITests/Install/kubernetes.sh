@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: helm namespaces python:kubernetes
 # The pods of the chart work as processes in a network of their own: members, reconciler, relays, backup, restore.
 [ -n "${HAS_NETWORK:-}" ] || HAS_NETWORK=1 exec unshare -rnm bash "$0" "$@"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # A state of format 6 stays so until a majority runs this program. `make upgrade` does it with the former program.
 # shellcheck source=Tests/CLITests/scenario.sh

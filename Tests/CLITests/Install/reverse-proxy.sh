@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: namespaces traefik
 # Behind Traefik, which offers both HTTP versions, a TLS member serves gRPC and the gateway. It listens on 0.0.0.0, so the
 # scenario runs in a network namespace.

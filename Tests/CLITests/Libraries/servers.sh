@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: python:servers
 # Under gunicorn and uvicorn, `wait` covers every worker, workers sign off, and a master is a canary only with its workers.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # With --auto-join, a cluster grows and replaces lost disks by itself, but only with a quorum and permission.
 # shellcheck source=Tests/CLITests/Members/members.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # A member closes the connections above --max-client-connections, and accepts new ones once others have ended.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # Two OIDC issuers behind a private CA: discovery, rotation, an outage, groups, and the causes of refusals.
 # shellcheck source=Tests/CLITests/scenario.sh

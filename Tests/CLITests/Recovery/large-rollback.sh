@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: etcd
 # A rollback that exceeds etcd's transaction limit is refused up front. If it is forced, smaller ones still pass it.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # The time that a restore has lost is unknown, but its commits can be rolled back, and its emergency rollback stays.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # An emergency rollback works at a full quota.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # Runs rollback_model.py against a member, and a reconciler of two sources in one repository.
 # shellcheck source=Tests/CLITests/scenario.sh

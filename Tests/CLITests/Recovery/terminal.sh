@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # Without a clone, `rollback` finds the repository, shows the keys, asks, lets Git prompt, and waits.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: chromium python:browser
 # timed: a relay has 3 s to sign off
 # The console lists chained relays below their upstream, and marks one that has stopped reporting.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: consul namespaces python:consul traefik vault
 # Traefik, consul-template's engine, `consul watch` and py-consul follow commits, with permissions enabled. They survive an
 # outage, another relay and a restore.

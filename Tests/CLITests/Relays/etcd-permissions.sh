@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: newest-etcd
 # In front of etcd, two chained relays check each caller by trying its token.
 # shellcheck source=Tests/CLITests/scenario.sh

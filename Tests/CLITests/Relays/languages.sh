@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: go javac node
 # timed: a library has 5 s to sign off
 # The examples in Go, Python, Java and Node follow a prefix through a relay, and report what they accept and reject.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # Past a limit, a relay refuses quickly and names the flag. Wrong settings are errors.
 # shellcheck source=Tests/CLITests/scenario.sh

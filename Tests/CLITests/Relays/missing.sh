@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # timed: a consumer has 2 s to sign off
 # A relay that vanishes is a problem while one of its instances is silent, and otherwise a note. An orderly stop is none.

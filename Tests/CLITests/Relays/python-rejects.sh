@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # timed: a canary that is silent for 10 s fails the last rollout
 # Python services that poll a relay over HTTP are canaries: a rejection or a crash fails a rollout, and a good commit goes live.

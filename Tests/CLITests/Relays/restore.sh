@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: etcd newest-etcd
 # A restored etcd keeps its id, and may reach the same revision with another value. The relays notice that.
 # shellcheck source=Tests/CLITests/scenario.sh

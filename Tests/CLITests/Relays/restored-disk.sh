@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # A relay whose disk is restored together with its member's takes no HTTP client back. Nor does a new one in front of an empty store.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: quick
+# tier: integration
 # needs: none
 # A good commit reaches one, five, then ten instances, once each, and goes live in one revision.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: slow
+# tier: integration
 # needs: none
 # timed: a program crashes 1 s after its settle time, and records last 8 s
 # The program of `exec` crashes on a candidate: the rollout fails, and the restarted program runs on the live keys.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: slow
+# tier: integration
 # needs: none
 # A failure holds later commits. Its revert carries them, and blame credits their authors.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh

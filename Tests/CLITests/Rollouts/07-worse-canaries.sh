@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: slow
+# tier: integration
 # needs: prometheus
 # A canary whose error ratio is worse than the baseline's fails the rollout, also while it awaits approval.
 # shellcheck source=Tests/CLITests/Rollouts/prometheus.sh

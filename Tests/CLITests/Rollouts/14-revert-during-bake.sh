@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: slow
+# tier: integration
 # needs: none
 # A revert during the bake withdraws the commit, which never goes live.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh

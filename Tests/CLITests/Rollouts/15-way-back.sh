@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: slow
+# tier: integration
 # needs: none
 # A revert of a promoted commit is live at once, and the revert of that is staged again.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: none
 # A key or token in place of its file's path appears in no output, log, record, report or file name.
 # shellcheck source=Tests/CLITests/scenario.sh

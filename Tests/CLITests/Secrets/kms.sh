@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: python:secrets
 # AWS KMS, played by moto, is the master key and opens a file of SOPS. Then it stops answering, and comes back.
 # shellcheck source=Tests/CLITests/scenario.sh

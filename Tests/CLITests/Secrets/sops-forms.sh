@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: age python:secrets
 # Less common files of the real sops: merge keys, whole files, nothing encrypted, comment rules and `$schema`.
 # shellcheck source=Tests/CLITests/scenario.sh

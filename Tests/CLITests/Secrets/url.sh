@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: age python:secrets
 # Python's URL parser reads back a sealed and a SOPS password that references have percent-encoded.
 # shellcheck source=Tests/CLITests/scenario.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: vault
 # With a real Vault: logins by AppRole and Kubernetes, both KV versions, and a transit key that is rotated, retired and moved.
 # shellcheck source=Tests/CLITests/scenario.sh

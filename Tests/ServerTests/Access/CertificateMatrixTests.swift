@@ -14,7 +14,7 @@ import Testing
 
 /// A table of the certificates that somebody may show, and of what each opens: every HTTP route, a gRPC
 /// method, and every frame of the members. `AccessMatrixTests` has each method for each role.
-@Suite(.integration) struct CertificateMatrixTests {
+@Suite(.slow) struct CertificateMatrixTests {
   private enum Kind: String, CaseIterable {
     case none, user, member
     case otherAuthority = "other-user"

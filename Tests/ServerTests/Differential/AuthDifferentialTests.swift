@@ -9,7 +9,7 @@ import Testing
 /// and compares the answers.
 ///
 /// `DIFFERENTIAL_AUTH_REQUESTS` sets their number, `DIFFERENTIAL_SEED` the seed.
-@Suite(.integration, .serialized)
+@Suite(.slow, .serialized)
 struct AuthDifferentialTests {
   private static func setting(_ name: String) -> Int? {
     ProcessInfo.processInfo.environment[name].flatMap(Int.init)

@@ -12,7 +12,7 @@ import Testing
 
 /// The member's table of methods and users, at the second of two relays that run as root. A relay that lent its own
 /// identity would allow everything.
-@Suite(.integration) struct RelayAccessMatrixTests {
+@Suite(.slow) struct RelayAccessMatrixTests {
   private typealias User = AccessMatrixTests.User
 
   /// The methods that a relay answers itself, and so for a caller with only a certificate, too.

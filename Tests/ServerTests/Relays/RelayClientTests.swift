@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// The differential test and etcd's clients for Python, through two chained relays.
-@Suite(.integration, .serialized) struct RelayClientTests {
+@Suite(.slow, .serialized) struct RelayClientTests {
   private static let requests: Int = EtcdDifferentialTests.setting("DIFFERENTIAL_REQUESTS") ?? 600
 
   /// With the prefix `b`, the relays answer some requests and forward the others.
