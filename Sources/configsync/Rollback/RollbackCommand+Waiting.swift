@@ -14,9 +14,7 @@ extension RollbackCommand {
     of status: SourceStatus?, peers: [SourceStatus], in report: inout RollbackReport
   ) async throws {
     if !decision.isNew, let status, decision.preview.changesNothing {
-      try await verify(decision, in: status, report: &report)
-      if flags.wait { try await follow(decision, in: peers, report: &report) }
-      return try report.finishUnchanged("live: the store has these values already")
+      return try await confirm(decision, isLiveIn: status, and: peers, report: &report)
     }
     let (wait, pullRequest) = (flags.wait, flags.pullRequest)
     let waits: Bool = wait || isInteractive && pullRequest == nil
@@ -69,6 +67,16 @@ extension RollbackCommand {
     // A released script may run in a terminal, and keeps its exit code.
     guard waits, !report.isLive, wait || !namesDelivery else { return }
     throw CommandFailure(isOverdue || status == nil ? .unknown : .no, "")
+  }
+
+  /// Ends the report of a rollback that has nothing left to change.
+  private func confirm(
+    _ decision: RollbackPlanner.Decision, isLiveIn status: SourceStatus, and peers: [SourceStatus],
+    report: inout RollbackReport
+  ) async throws {
+    try await verify(decision, in: status, report: &report)
+    if flags.wait { try await follow(decision, in: peers, report: &report) }
+    try report.finishUnchanged("live: the store has these values already")
   }
 
   /// Ends the command unless a rollback that is live in its own source also goes live in others.

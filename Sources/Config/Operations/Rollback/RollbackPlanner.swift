@@ -59,13 +59,7 @@ package struct RollbackPlanner {
     if request.isRestore {
       try await note(secrets, in: rollback, after: live, to: &decision.preview)
     }
-    if !rollback.untouched.isEmpty {
-      decision.preview.notes.append(
-        "files that were not rolled back: " + shortList(of: rollback.untouched))
-    }
-    decision.preview.note(delegated: rollback.delegated.map(\.text))
-    decision.sharedKeys = try keysOfOtherSources(from: tip, to: rollback.files)
-    decision.preview.note(shared: decision.sharedKeys)
+    try noteReach(of: rollback, in: &decision)
     var approvals: [Approval] = []
     if rollback.changesNothing {
       // The branch has the rollback already, but other sources may still lack it.
@@ -98,6 +92,17 @@ package struct RollbackPlanner {
       try await source?.checkTransaction(of: decision.ownKeys.count)
     }
     return decision
+  }
+
+  /// Names the files and keys that the rollback leaves alone, and the keys of other sources that it changes.
+  private func noteReach(of rollback: Rollback, in decision: inout Decision) throws {
+    if !rollback.untouched.isEmpty {
+      decision.preview.notes.append(
+        "files that were not rolled back: " + shortList(of: rollback.untouched))
+    }
+    decision.preview.note(delegated: rollback.delegated.map(\.text))
+    decision.sharedKeys = try keysOfOtherSources(from: rollback.parent, to: rollback.files)
+    decision.preview.note(shared: decision.sharedKeys)
   }
 
   private func prepare(
