@@ -49,7 +49,7 @@ says 0 "resealed 1 value" configsync secret rotate --secret-key "$key"
 same "$(git show --format= --name-only)" production/db.yaml
 
 # Production's secret reaches staging's key only with production's key, and never silently.
-says 1 "can't be copied" configsync set /staging/db/copy --from /production/db/password
+says 1 'is a secret' configsync set /staging/db/copy --from /production/db/password
 git mv production/db.yaml staging/moved.yaml
 says 1 "requires the key" configsync secret rebind staging/moved.yaml --secret-key "$work/new.key"
 says 0 "(was sealed to .configsync.pub)" configsync secret rebind staging/moved.yaml --secret-key "$key"
