@@ -57,6 +57,7 @@ TOOLS: dict[str, Probe] = {
     "newest-git": installed("git/bin/git"),
     "newest-node": installed("node/bin/node"),
     "prometheus": installed("prometheus/usr/bin/promtool"),
+    "release-binary": lambda: Path(os.environ.get("TESTED_PROGRAM", "")).parent == ROOT / "dist",
 }
 
 

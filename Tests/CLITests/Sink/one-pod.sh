@@ -53,7 +53,7 @@ before=$(versions configmap/api-env secret/api-database deployment/api)
 mv "$(volume_of git)"/HEAD{,.away}
 kubectl delete --wait=false pvc/data-configsync-0 >/dev/null
 kubectl delete pod/configsync-0 >/dev/null
-reports source_stale
+reports 'is not a Git repository'
 mv "$(volume_of git)"/HEAD{.away,}
 recovered >/dev/null
 says 1 '' configsync get /manual

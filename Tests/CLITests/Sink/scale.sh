@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # tier: slow
-# needs: control-plane helm namespaces newest-etcd
-# With 200 sinks, a commit writes only its own objects, and an idle process is cheap. Run it on the binary in dist/.
+# needs: control-plane helm namespaces newest-etcd release-binary
+# timed: a request of a sink times out after 10 s
+# With 200 sinks, a commit writes only its own objects, and an idle process is cheap. The limits are those of an optimized binary.
 [ -n "${HAS_NETWORK:-}" ] || HAS_NETWORK=1 exec unshare -rnmp --kill-child --mount-proc bash "$0" "$@"
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
