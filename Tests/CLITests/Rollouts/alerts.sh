@@ -34,14 +34,14 @@ propose v2
 configsync wait --revision "$head" 2>/dev/null >&2
 labels_are source 'max_over_time(configsync_rollout_step[1h]) == 2' acme
 labels_are cause 'max_over_time(configsync_health_problems[1h]) > 0' ''
-# MetricsMissing is pending until the first scrape.
-labels_are alertname 'count_over_time(ALERTS{alertname!="MetricsMissing"}[1h])' ''
+# MetricsMissing is pending until the first scrape, and BackupMissing for 50 hours.
+labels_are alertname 'count_over_time(ALERTS{alertname!~"MetricsMissing|BackupMissing"}[1h])' ''
 
 propose reject
 eventually labels_are alertname 'ALERTS{alertstate="firing"}' RolloutFailed
 revert "$head"
 goes_live
-eventually labels_are alertname ALERTS ''
+eventually labels_are alertname 'ALERTS{alertname!="BackupMissing"}' ''
 labels_are result 'configsync_rollouts_total == 1' 'failed passed'
 
 steps '{percent: 1, bake: 1h}'
