@@ -25,6 +25,9 @@ PORTS_PER_SCENARIO = 8
 # The ERR trap of Tests/CLITests/scenario.sh prints this between the cause and the servers' logs.
 FAILURE_MARKER = ": failed at line"
 EXCERPT_CHARACTERS = 4000
+# Starts a scenario with default signals, as a job of the session's leader. The leader's own process
+# group is orphaned, so the kernel would send it SIGHUP and SIGCONT while a member is stopped.
+LAUNCHER = ("bash", "-c", 'trap : TERM; timeout 0 env --default-signal "$@"', "launcher")
 
 
 def free_ports() -> Iterator[int]:
@@ -65,7 +68,7 @@ class ScenarioProcess:
         # A file, because a daemon that the scenario leaves behind would keep a pipe open.
         self.output = tempfile.TemporaryFile()  # noqa: SIM115 (`finish` closes it)
         self.process: subprocess.Popen[bytes] = subprocess.Popen(
-            [ROOT / "Scripts/scenario.sh", self.name, binary, *map(str, ports)],
+            [*LAUNCHER, ROOT / "Scripts/scenario.sh", self.name, binary, *map(str, ports)],
             stdout=self.output,
             stderr=subprocess.STDOUT,
             start_new_session=True,

@@ -10,14 +10,19 @@ from pathlib import Path
 GRACE_SECONDS = 5
 
 
-def end(leader: subprocess.Popen[bytes]) -> None:
-    """Ends a session. Tests start their programs in separate process groups of it."""
-    if leader.poll() is None:
-        with contextlib.suppress(ProcessLookupError, subprocess.TimeoutExpired):
-            os.killpg(leader.pid, signal.SIGTERM)
-            leader.wait(GRACE_SECONDS)
+def send(number: int, session: int) -> None:
+    """Signals every process of a session. Tests start their programs in separate process groups."""
     for process in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(ProcessLookupError):
-            if os.getsid(int(process.name)) == leader.pid:
-                os.kill(int(process.name), signal.SIGKILL)
+            if os.getsid(int(process.name)) == session:
+                os.kill(int(process.name), number)
+
+
+def end(leader: subprocess.Popen[bytes]) -> None:
+    """Ends whatever is left of a session."""
+    if leader.poll() is None:
+        send(signal.SIGTERM, leader.pid)
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            leader.wait(GRACE_SECONDS)
+    send(signal.SIGKILL, leader.pid)
     leader.wait()
