@@ -40,6 +40,7 @@ PYTHON_ENVIRONMENTS = (
     "kubernetes",
     "secrets",
     "servers",
+    "workers",
 )
 
 TOOLS: dict[str, Probe] = {
