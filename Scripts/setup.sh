@@ -123,7 +123,7 @@ python_client browser playwright==1.66.1 axe-playwright-python==0.1.8 'pyjwt[cry
 
 # The servers and the framework with which services use the Python library.
 python_client servers gunicorn==27.0.1 uvicorn==0.58.0 fastapi==0.170.9 flask==3.1.3 pydantic==2.14.4
-python_client workers gunicorn==27.0.1 gevent==26.9.0 uvicorn==0.58.0 pyuwsgi==2.0.31 celery==5.7.0
+python_client workers gunicorn==27.0.1 gevent==26.9.0 packaging uvicorn==0.58.0 pyuwsgi==2.0.31 celery==5.7.0
 
 python_client kubernetes kubernetes-validate==1.37.0 pyyaml
 
