@@ -1,21 +1,22 @@
 """The relay's protocol: each request acknowledges the previous response, and waits for the next."""
 
+import copy
 import math
+import os
 import random
-import re
 import threading
 import time
-from collections.abc import Callable
 from contextlib import closing, suppress
-from dataclasses import dataclass, replace
 from http import HTTPStatus
-from http.client import HTTPException, HTTPResponse
-from urllib.parse import quote
+from http.client import HTTPException
+from typing import Literal, Self
 
-from ._errors import Reject, Unavailable, log
+from ._errors import Unavailable, log
 from ._identity import Identity
-from ._relays import CONNECT_TIMEOUT, REQUEST_ERRORS, Relays, receive
-from ._saved_copy import SavedCopy
+from ._relays import REQUEST_ERRORS, Relays, receive
+from ._source import is_failure
+from ._status import Status
+from ._versions import Versions
 
 # Pauses between polls in seconds, before jitter. A canary that is silent for long has crashed.
 MIN_PAUSE = 0.25
@@ -23,189 +24,173 @@ MAX_CANARY_PAUSE = 1.0
 MAX_PAUSE = 5.0
 # The seconds that a relay may hold a request. Many proxies give up after 60.
 MAX_WAIT = 50
-# The seconds that a response may take beyond its wait.
+# The seconds that a request may take beyond its wait: usually, before a retry, and at least.
 RESPONSE_TIMEOUT = 10.0
-# The most characters of a reason, which must fit into a header.
-REASON_LIMIT = 500
+RETRY_RESPONSE_TIMEOUT = 8.0
+MIN_RESPONSE_TIMEOUT = 1.0
+SIGN_OFF_TIMEOUT = 5.0
+# The most bytes of an error response that are logged.
+MESSAGE_LIMIT = 300
 
-
-@dataclass(frozen=True)
-class Acknowledgement:
-    """The ETags last received and in use, which differ after a rejection."""
-
-    seen: str = ""
-    using: str = ""
-    reason: str = ""
-    revision: int | None = None
-
-    def headers(self) -> dict[str, str]:
-        """Returns the headers of the next request."""
-        headers = {"Configsync-Using": self.using}
-        if self.seen:
-            headers["If-None-Match"] = headers["Configsync-Seen"] = self.seen
-        if self.reason:
-            headers["Configsync-Reason"] = quote(self.reason[:REASON_LIMIT], errors="replace")
-        if self.revision is not None:
-            headers["Configsync-Revision"] = str(self.revision)
-        return headers
+Outcome = Literal["clean", "error", "unknown"]
 
 
 class Follower:
-    """Passes each version of a prefix to `accept`, which may raise Reject."""
+    """Polls the relays, and passes their responses to `Versions`."""
 
-    def __init__(
-        self,
-        relays: Relays,
-        identity: Identity,
-        copy: SavedCopy | None,
-        accept: Callable[[bytes], None],
-    ) -> None:
+    def __init__(self, relays: Relays, identity: Identity, versions: Versions) -> None:
         self._relays = relays
         self._identity = identity
-        self._copy = copy
-        self._accept = accept
-        self._last = Acknowledgement()
-        self._unsaved: bytes | None = None
-        self._is_canary = False
+        self._versions = versions
         self._pause = MIN_PAUSE
         self._problem = ""
         self._must_move = False
-        self._lacks_keys = False
+        # The status of the last response; None if the last request got none.
+        self._last_code: int | None = None
+        self._pid = os.getpid()
         self._closed = threading.Event()
         # Keeps a poll from following the sign-off, which would register the instance again.
         self._sending = threading.Lock()
 
+    @property
+    def status(self) -> Status:
+        """The current state."""
+        return self._versions.status
+
     def start(self, timeout: float) -> bool:
-        """Returns once a version is accepted: True if it is the saved copy."""
-        deadline = time.monotonic() + timeout
-        saved = self._read_copy()
-        attempts = 0
-        while True:
-            pause = self._step(wait=math.ceil(min(MAX_WAIT, max(0, deadline - time.monotonic()))))
-            attempts += 1
-            if self._last.using:
-                return False
-            is_late = time.monotonic() + pause >= deadline
-            has_asked_all = attempts >= len(self._relays) or self._last.seen
-            if saved is not None and (is_late or (has_asked_all and not self._is_canary)):
-                try:
-                    self._accept(saved)
-                    return True
-                except Reject as error:
-                    log.warning("no saved copy: %s", error)
-                    saved = None
-            if is_late:
-                raise Unavailable(f"no valid configuration: {self._problem}")
-            time.sleep(pause)
+        """Returns once a version is accepted: True if it is the saved copy. A failure signs off."""
+        try:
+            return self._start(time.monotonic() + timeout)
+        except BaseException as error:
+            failed = is_failure(error)
+            # The service has never run, so only its rejection says anything about the keys.
+            outcome: Outcome = "error" if failed and self._versions.is_rejecting else "unknown"
+            limit = SIGN_OFF_TIMEOUT if self._last_code or not failed else MIN_RESPONSE_TIMEOUT
+            self._sign_off(outcome, failed=failed, timeout=limit)
+            raise
 
     def run(self) -> None:
         """Polls until `close`."""
-        while not self._closed.wait(self._step(wait=MAX_WAIT)):
-            pass
+        while not self._is_over:
+            self._closed.wait(self._step(math.inf, may_wait=True))
 
-    def reset_after_fork(self) -> None:
-        """Continues as a new instance. A candidate's ETag names the process that got it."""
-        seen, using = (re.sub(r"-p\d+", "", tag) for tag in (self._last.seen, self._last.using))
-        # With a revision, the relay would take a withdrawn candidate for values that it has lost.
-        revision = self._last.revision if seen == self._last.seen else None
-        self._last = replace(self._last, seen=seen, using=using, revision=revision)
-        self._must_move = False
-        self._closed = threading.Event()
-        self._sending = threading.Lock()
+    def for_child(self) -> Self:
+        """Returns a follower that shares no state with this one, whose greenlet may still run."""
+        return type(self)(copy.copy(self._relays), self._identity, self._versions.for_child())
 
     def close(self, *, failed: bool) -> None:
         """Stops polling, and signs off."""
         with self._sending:
             self._closed.set()
-        self._sign_off(failed=failed)
+        self._sign_off("error" if failed else "clean", failed=failed)
 
-    def _sign_off(self, *, failed: bool) -> None:
+    @property
+    def _is_over(self) -> bool:
+        return self._closed.is_set() or self._pid != os.getpid()
+
+    def _start(self, deadline: float) -> bool:
+        versions = self._versions
+        saved = versions.read_copy()
+        has_asked_all = False
+        while True:
+            pause = self._step(deadline, may_wait=has_asked_all)
+            if versions.acknowledgement.using:
+                return False
+            has_asked_all = has_asked_all or not self._must_move or not self._relays.untried
+            if not has_asked_all:
+                continue
+            is_late = time.monotonic() + pause >= deadline
+            if saved and (is_late or not versions.has_candidate):
+                if versions.use_copy(*saved):
+                    return True
+                saved = None
+            if is_late:
+                rejection = f"rejected: {versions.acknowledgement.reason}"
+                problem = rejection if versions.is_rejecting else self._problem
+                raise Unavailable(f"no valid configuration: {problem}")
+            time.sleep(pause)
+
+    def _sign_off(
+        self, outcome: Outcome, *, failed: bool = False, timeout: float = SIGN_OFF_TIMEOUT
+    ) -> None:
         """Ignores errors, since the instance's record expires anyway."""
-        headers = self._headers() | ({"Configsync-Exit": "failure"} if failed else {})
-        with suppress(*REQUEST_ERRORS), closing(self._relays.connect()) as connection:
-            self._relays.send(connection, "DELETE", headers, wait=0)
-            receive(connection, timeout=CONNECT_TIMEOUT)
+        headers = self._identity.headers(is_sign_off=True) | {"Configsync-Outcome": outcome}
+        headers |= self._versions.acknowledgement.headers()
+        if failed:
+            headers["Configsync-Exit"] = "failure"
+        # The polling thread may be moving to another address.
+        relays = copy.copy(self._relays)
+        deadline = time.monotonic() + timeout
+        with suppress(*REQUEST_ERRORS), closing(relays.connect(deadline)) as connection:
+            relays.send(connection, "DELETE", headers, wait=0)
+            receive(connection, deadline)
 
-    def _headers(self) -> dict[str, str]:
-        return self._identity.headers() | self._last.headers()
-
-    def _step(self, wait: int) -> float:
-        """Polls once, and returns the pause before the next poll."""
-        seen = self._last.seen
-        if self._must_move and len(self._relays) > 1:
-            # That relay would go on listing the instance as one that has found no keys.
-            if self._lacks_keys and not seen:
-                self._sign_off(failed=False)
-            self._relays.rotate()
+    def _step(self, deadline: float, *, may_wait: bool) -> float:
+        """Polls once, retries a rejected version if that is due, and returns the next pause."""
+        versions = self._versions
+        before = versions.acknowledgement
+        if self._must_move:
+            self._move()
         self._must_move = True
-        self._lacks_keys = False
         try:
-            self._must_move = not self._poll(wait if seen else 0)
+            self._must_move = not self._poll(deadline, may_wait=may_wait)
             self._pause = MIN_PAUSE
         except REQUEST_ERRORS as error:
-            if self._closed.is_set():
+            if self._is_over:
                 return 0
             self._problem = f"{self._relays.url}: {error}"
             log.warning("poll failed: %s", self._problem)
-            self._pause = min(2 * self._pause, MAX_CANARY_PAUSE if self._is_canary else MAX_PAUSE)
-        return 0 if self._last.seen != seen else random.uniform(self._pause, 2 * self._pause)
+            longest = MAX_CANARY_PAUSE if versions.has_candidate else MAX_PAUSE
+            self._pause = min(2 * self._pause, longest)
+        if not self._is_over:
+            versions.retry()
+        after = versions.acknowledgement
+        if (after.seen, after.using) != (before.seen, before.using):
+            return 0
+        return min(random.uniform(self._pause, 2 * self._pause), versions.time_to_retry)
 
-    def _poll(self, wait: int) -> bool:
+    def _move(self) -> None:
+        lacks_keys = self._last_code == HTTPStatus.NOT_FOUND
+        # That relay would continue to list the instance as one that has found no keys.
+        if lacks_keys and self._relays.has_alternative and not self._versions.acknowledgement.seen:
+            self._sign_off("unknown")
+        self._relays.move()
+
+    def _limits(self, deadline: float, *, may_wait: bool) -> tuple[int, float]:
+        """Returns the seconds that the relay may hold a request, and the request's own deadline."""
+        now = time.monotonic()
+        left = max(0, deadline - now)
+        time_to_retry = self._versions.time_to_retry
+        wait = math.ceil(min(MAX_WAIT, left, time_to_retry)) if may_wait else 0
+        longest = RESPONSE_TIMEOUT if math.isinf(time_to_retry) else RETRY_RESPONSE_TIMEOUT
+        # An address that hangs must leave time for the others.
+        share = (left - wait) / (1 + self._relays.untried)
+        return wait, now + wait + min(longest, max(MIN_RESPONSE_TIMEOUT, share))
+
+    def _poll(self, deadline: float, *, may_wait: bool) -> bool:
         """Returns False if the relay is stale."""
-        with closing(self._relays.connect()) as connection:
+        acknowledgement = self._versions.acknowledgement
+        headers = self._identity.headers() | acknowledgement.headers() | {"Prefer": "commit"}
+        # After a request without a response, a short one shows sooner if this address hangs, too.
+        may_wait = may_wait and bool(acknowledgement.seen and self._last_code)
+        self._last_code = None
+        self._relays.resolve()
+        wait, limit = self._limits(deadline, may_wait=may_wait)
+        with closing(self._relays.connect(limit)) as connection:
             with self._sending:
-                if self._closed.is_set():
+                if self._is_over:
                     return True
-                self._relays.send(connection, "GET", self._headers(), wait)
-            response, body = receive(connection, timeout=wait + RESPONSE_TIMEOUT)
-        self._lacks_keys = response.status == HTTPStatus.NOT_FOUND
+                self._relays.send(connection, "GET", headers, wait)
+            response, body = receive(connection, limit)
+        self._last_code = response.status
         # The body of another success, such as a proxy's 203, has the keys.
         if response.status >= HTTPStatus.BAD_REQUEST:
-            raise HTTPException(f"{response.status} {body[:300].decode(errors='replace').strip()}")
+            message = body[:MESSAGE_LIMIT].decode(errors="replace").strip()
+            raise HTTPException(f"{response.status} {message}")
         if response.status not in (HTTPStatus.OK, HTTPStatus.NOT_MODIFIED):
             raise HTTPException(f"unexpected status {response.status}")
         if not (etag := response.getheader("ETag")):
             raise HTTPException(f"{response.status} without ETag")
-        if not self._closed.is_set():
-            self._handle(response, etag, body)
+        if not self._is_over:
+            self._versions.take(response, etag, body)
         return "Configsync-Stale" not in response.headers
-
-    def _handle(self, response: HTTPResponse, etag: str, body: bytes) -> None:
-        last = self._last
-        revision = int(response.getheader("Configsync-Revision", "0"))
-        # A 304 may announce a promotion. Only a 200 may lower the revision, after a restore.
-        held = revision if response.status == 200 else max(revision, last.revision or 0)
-        answer = replace(last, seen=etag, revision=held)
-        # A cache may repeat a response, and a 304 may respell the ETag.
-        if response.status == 200 and etag != last.seen:
-            try:
-                self._accept(body)
-                self._unsaved = body
-                answer = replace(answer, using=etag, reason="")
-            except Reject as error:
-                self._unsaved = None
-                self._problem = f"rejected: {error}"
-                log.error("%s", self._problem)
-                answer = replace(answer, reason=str(error))
-        elif last.using == last.seen:
-            answer = replace(answer, using=etag)
-        self._last = answer
-        self._is_canary = "Configsync-Candidate" in response.headers
-        if self._copy and self._unsaved is not None and not self._is_canary:
-            try:
-                self._copy.write(held, self._unsaved)
-                self._unsaved = None
-            except OSError as error:
-                log.warning("save failed: %s", error)
-
-    def _read_copy(self) -> bytes | None:
-        """Returns the saved body. Its revision keeps a stale relay from sending an older one."""
-        if not self._copy:
-            return None
-        try:
-            revision, body = self._copy.read()
-        except (OSError, ValueError) as error:
-            log.warning("no saved copy: %s", error)
-            return None
-        self._last = Acknowledgement(revision=revision)
-        return body

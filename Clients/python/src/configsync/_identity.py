@@ -2,30 +2,69 @@
 
 import multiprocessing
 import os
+import re
 import socket
 from collections.abc import Mapping
+
+from ._errors import Unavailable
+from ._servers import is_uwsgi_master
+
+PROGRAM_NAME = re.compile(r"[A-Za-z0-9._-]{1,63}")
+
+
+def declared_program(option: str | None, env: Mapping[str, str]) -> str | None:
+    """Returns the program's name if it has one, or raises Unavailable."""
+    name = option or env.get("CONFIGSYNC_PROGRAM") or None
+    if name and not PROGRAM_NAME.fullmatch(name):
+        setting = "program" if option else "CONFIGSYNC_PROGRAM"
+        raise Unavailable(f"{setting} must be 1 to 63 ASCII letters, digits, '.', '_' or '-'")
+    return name
+
+
+def is_declared_job(option: bool | None, env: Mapping[str, str]) -> bool:
+    """Returns True if the process reads its keys only once, or raises Unavailable."""
+    if option is not None:
+        return option
+    value = env.get("CONFIGSYNC_ONCE", "").lower()
+    if value not in ("1", "true", "", "0", "false"):
+        raise Unavailable("CONFIGSYNC_ONCE must be 1, true, 0 or false")
+    return value in ("1", "true")
 
 
 class Identity:
     """A name for each process. Workers also name their parent, and are canaries with it."""
 
     def __init__(
-        self, instance: str | None, env: Mapping[str, str], labels: Mapping[str, str], number: int
+        self,
+        instance: str | None,
+        env: Mapping[str, str],
+        *,
+        labels: Mapping[str, str],
+        number: int,
+        program: str | None,
+        is_job: bool,
     ) -> None:
         """`number` counts the followers of one prefix in this process, from 1."""
         name = instance or env.get("CONFIGSYNC_INSTANCE") or socket.gethostname()
         self._name = name if number == 1 else f"{name}#{number}"
         self._labels = ",".join(f"{key}={value}" for key, value in labels.items())
+        self._program = program
+        self._name_header = "Configsync-Job" if is_job else "Configsync-Instance"
         parent = _spawning_process()
         # Workers share their environment, so only a name from the code can do without a PID.
         self._owner = os.getpid() if instance and not parent else None
         self._parent = 0 if instance else parent or os.getpid()
+        # uWSGI's master serves no requests, and runs no exit handler with which to sign off.
+        self._unlisted = os.getpid() if is_uwsgi_master() and not is_job else None
 
-    def headers(self) -> dict[str, str]:
+    def headers(self, *, is_sign_off: bool = False) -> dict[str, str]:
         """Returns the headers for the current process."""
         pid = os.getpid()
-        name = self._name if pid == self._owner else f"{self._name}:{pid}"
-        headers = {"Configsync-Instance": name, "Configsync-Parent": str(self._parent)}
+        headers = {"Configsync-Parent": str(self._parent)}
+        if is_sign_off or pid != self._unlisted:
+            headers[self._name_header] = self._name if pid == self._owner else f"{self._name}:{pid}"
+        if self._program:
+            headers["Configsync-Program"] = self._program
         if self._labels:
             headers["Configsync-Labels"] = self._labels
         return headers

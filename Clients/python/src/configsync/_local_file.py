@@ -1,11 +1,16 @@
 """A JSON file in the place of a relay."""
 
+import copy
+import os
 import threading
 from collections.abc import Callable
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
+from typing import Self
 
 from ._errors import Reject, Unavailable, log
+from ._status import Status, next_revision, with_rejection
 
 # The seconds between two reads.
 INTERVAL = 0.5
@@ -15,9 +20,11 @@ class LocalFile:
     """Passes each version of a file to `accept`, which may raise Reject."""
 
     def __init__(self, path: str, accept: Callable[[bytes], None]) -> None:
+        self.status = Status()
         self._path = Path(path).absolute()
         self._accept = accept
         self._seen: bytes | None = None
+        self._pid = os.getpid()
         self._closed = threading.Event()
 
     def start(self, timeout: float) -> bool:
@@ -30,16 +37,19 @@ class LocalFile:
 
     def run(self) -> None:
         """Reloads the file until `close`. A file that is missing changes nothing."""
-        while not self._closed.wait(INTERVAL):
+        while not self._closed.wait(INTERVAL) and self._pid == os.getpid():
             try:
                 with suppress(OSError):
                     self._load()
             except Reject as error:
                 log.error("rejected: %s", error)
 
-    def reset_after_fork(self) -> None:
-        """Drops the state of the parent's thread, which may have been reloading."""
-        self._closed = threading.Event()
+    def for_child(self) -> Self:
+        """Returns a copy without the state of the parent's thread."""
+        child = copy.copy(self)
+        child._pid = os.getpid()
+        child._closed = threading.Event()
+        return child
 
     def close(self, *, failed: bool) -> None:
         """Stops reloading."""
@@ -47,8 +57,14 @@ class LocalFile:
 
     def _load(self) -> None:
         body = self._path.read_bytes()
-        if body != self._seen:
-            try:
-                self._accept(body)
-            finally:
-                self._seen = body
+        if body == self._seen:
+            return
+        revision = next_revision(self.status)
+        try:
+            self._accept(body)
+            self.status = replace(self.status, revision=revision)
+        except Reject as error:
+            self.status = with_rejection(self.status, revision, str(error))
+            raise
+        finally:
+            self._seen = body

@@ -25,6 +25,7 @@ class SavedCopy:
 
     def write(self, revision: int, body: bytes) -> None:
         """Replaces the file atomically, with mode 0600."""
+        self._create_directory()
         descriptor, temporary = tempfile.mkstemp(dir=self._path.parent)
         try:
             with open(descriptor, "wb", buffering=0) as file:
@@ -35,3 +36,11 @@ class SavedCopy:
             os.replace(temporary, self._path)
         finally:
             Path(temporary).unlink(missing_ok=True)
+
+    def _create_directory(self) -> None:
+        """Creates a missing directory that Git ignores, since the copy may contain secrets."""
+        try:
+            self._path.parent.mkdir(mode=0o700, parents=True)
+        except FileExistsError:
+            return
+        (self._path.parent / ".gitignore").write_text("*\n")
