@@ -1,20 +1,24 @@
 // The library's errors, and descriptions of other errors that quote no value.
+'use strict';
+
+const { util } = require('./builtins.js');
 
 /** The most fields that a reason names. */
 const FIELD_LIMIT = 10;
 
-export class Reject extends Error {
+class Reject extends Error {
   name = 'Reject';
 }
 
-export class Unavailable extends Error {
+class Unavailable extends Error {
   name = 'Unavailable';
 }
 
 /** Describes an error of the service's code without its message, which may quote a secret. */
-export function reasonFor(error, keys) {
+function reasonFor(error, keys) {
   if (error instanceof Reject) return error.message;
-  if (!(error instanceof Error)) return `a thrown ${typeof error}`;
+  // Under Jest, Node's own errors are instances of another `Error`.
+  if (!(error instanceof Error || util.types.isNativeError(error))) return `a thrown ${typeof error}`;
   if (error.name === 'ZodError' && Array.isArray(error.issues)) {
     const fields = error.issues.map(({ path, code }) => `${field(path, keys)}: ${code}`);
     return fields.slice(0, FIELD_LIMIT).join(', ');
@@ -35,3 +39,5 @@ function field(path, keys) {
   }
   return names.join('.');
 }
+
+module.exports = { Reject, Unavailable, reasonFor };

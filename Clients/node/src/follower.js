@@ -1,10 +1,17 @@
 // The relay's protocol: each request acknowledges the previous response, and waits for the next.
+'use strict';
 
-import { setTimeout as sleep } from 'node:timers/promises';
-import { Unavailable } from './errors.js';
-import { identity } from './identity.js';
-import { send, signOff } from './request.js';
-import { SavedCopy } from './saved-copy.js';
+const { now, sleep } = require('./clock.js');
+const { Unavailable } = require('./errors.js');
+const { identity } = require('./identity.js');
+const { Relays } = require('./relays.js');
+const { CONNECT_TIMEOUT, send, signOff } = require('./request.js');
+const { SavedCopy } = require('./saved-copy.js');
+
+/**
+ * @typedef {import('./request.js').Request} Request
+ * @typedef {import('./versions.js').Version} Version
+ */
 
 // Pauses between polls in milliseconds, before jitter. A canary that is silent for long has crashed.
 const MIN_PAUSE = 250;
@@ -12,167 +19,261 @@ const MAX_CANARY_PAUSE = 1_000;
 const MAX_PAUSE = 5_000;
 /** The seconds that a relay may hold a request. Many proxies give up after 60. */
 const MAX_WAIT = 50;
+/** The same after an error or a stale response, so that a next address that hangs is left soon. */
+const MAX_WAIT_AFTER_MOVE = 5;
+/** The milliseconds that a start gives each address, however short its timeout is. */
+const MIN_ATTEMPT = 1_000;
+/** The milliseconds by which a relay that hangs may delay a retry. */
+const MAX_RETRY_DELAY = 5_000;
 /** The most characters of a reason, which must fit into a header. */
 const REASON_LIMIT = 500;
+/** The most characters of a relay's message that are logged. */
+const MESSAGE_LIMIT = 300;
 
-function relayURLs(list, prefix) {
-  const bases = list.split(/[\s,]+/).filter(Boolean);
-  if (bases.length === 0) throw new Unavailable("set CONFIGSYNC_RELAYS to a relay's URL, or CONFIGSYNC_LOCAL_FILE");
-  if (!bases.every((base) => /^https?:\/\/[^@]*$/.test(base))) {
-    throw new Unavailable('CONFIGSYNC_RELAYS takes http:// and https:// URLs without a login');
-  }
-  const path = prefix.split('/').map(encodeURIComponent).join('/');
-  return bases.map((base) => `${base.replace(/\/+$/, '')}/config/v1${path}`);
-}
-
-export class Follower {
-  /** The first is in use. */
-  #urls;
+class Follower {
+  /** @type {Relays} */
+  #relays;
+  /** @type {import('./request.js').Environment} */
   #env;
+  /** @type {Record<string, string>} */
   #identity;
+  /** @type {SavedCopy | null} */
   #copy;
-  #accept;
+  /** @type {import('./versions.js').Versions} */
+  #versions;
+  /** @type {(message: string) => void} */
   #log;
   /** The ETags of the last version received and of the one in use, which differ after a rejection. */
-  #last = { seen: '', using: '', reason: '', revision: 0n };
-  #unsaved = null;
-  #isCanary = false;
+  #seen = '';
+  #using = '';
+  /** The saved copy's revision keeps a stale relay from sending an older version. */
+  #savedRevision = 0n;
+  /** @type {Version | undefined} */
+  #unsaved;
+  /** The time at which the start gives up, and `Infinity` after the start. */
+  #deadline = Infinity;
+  /** True until the start has tried every address, or has a version from a relay that is in sync. */
+  #isSearching = true;
   #mustMove = false;
   #lacksKeys = false;
   #pause = MIN_PAUSE;
+  /** The last error that a relay has sent, which explains more than the last error of any kind. */
+  #refusal = '';
   #problem = '';
-  #isStopped = false;
-  #hasFailed = false;
+  /** @type {import('./sign-off.js').Ending | undefined} */
+  #ending;
   #request = new AbortController();
 
-  constructor(prefix, accept, { env, instance, labels = {}, savedCopy, log }) {
-    this.#urls = relayURLs(env.CONFIGSYNC_RELAYS ?? '', prefix);
+  /**
+   * @param {string} prefix
+   * @param {import('./versions.js').Versions} versions
+   * @param {import('../index').Options<any>} options The options, with `env`, `log`, `program` and `once` filled in.
+   */
+  constructor(prefix, versions, options) {
+    const { env, savedCopy, log } = options;
+    this.#relays = new Relays(env.CONFIGSYNC_RELAYS ?? '', prefix);
     this.#env = Object.fromEntries(Object.entries(env).filter(([name]) => name.startsWith('CONFIGSYNC_')));
-    this.#identity = identity(prefix, { instance, env, labels });
+    this.#identity = identity(prefix, options);
     this.#copy = savedCopy ? new SavedCopy(savedCopy, prefix) : null;
-    this.#accept = accept;
+    this.#versions = versions;
     this.#log = log;
   }
 
-  /** Resolves once a version is accepted: to true if it is the saved copy. */
+  /**
+   * @param {number} timeout
+   * @returns {Promise<boolean>} Resolves once a version is accepted: to true if it is the saved copy.
+   */
   async start(timeout) {
-    const deadline = performance.now() + timeout;
+    this.#deadline = now() + timeout;
     let saved = await this.#copy?.read().catch((error) => void this.#log(`no saved copy: ${error.message}`));
-    // The copy's revision keeps a stale relay from sending an older version.
-    if (saved) this.#last.revision = saved.revision;
-    for (let attempts = 1; ; attempts++) {
-      const pause = await this.#step(Math.ceil(Math.min(MAX_WAIT, Math.max(0, deadline - performance.now()) / 1_000)));
-      if (this.#last.using) return false;
-      const isLate = performance.now() + pause >= deadline;
-      const hasAskedAll = attempts >= this.#urls.length || this.#last.seen;
-      if (saved && (isLate || (hasAskedAll && !this.#isCanary))) {
+    this.#savedRevision = saved?.revision ?? 0n;
+    for (;;) {
+      const pause = await this.#step();
+      if (this.#using) return false;
+      if (this.#relays.remaining === 1 || !this.#mustMove) this.#isSearching = false;
+      if (this.#isSearching) continue;
+      const isLate = now() + pause >= this.#deadline;
+      if (saved && (isLate || !this.#versions.latest?.isCandidate)) {
         try {
-          await this.#accept(saved.body);
+          await this.#versions.restore(saved);
           return true;
         } catch (error) {
           this.#log(`no saved copy: ${error.message}`);
-          saved = null;
+          saved = undefined;
         }
       }
-      if (isLate) throw new Unavailable(`no valid configuration: ${this.#problem}`);
+      if (isLate) {
+        const { rejection } = this.#versions;
+        const cause = rejection ? `rejected: ${rejection.message}` : this.#refusal || this.#problem;
+        throw new Unavailable(`no valid configuration: ${cause}`);
+      }
       await sleep(pause);
     }
   }
 
   /** Polls until `stop`. */
   async run() {
-    while (!this.#isStopped) {
-      const pause = await this.#step(MAX_WAIT);
-      if (pause > 0) await sleep(pause, undefined, { ref: false });
+    this.#deadline = Infinity;
+    this.#isSearching = false;
+    while (!this.#ending) {
+      const pause = await this.#step();
+      if (pause > 0) await sleep(pause);
     }
   }
 
-  /** Ends the polls, and returns the request that signs off. A failure stays one. */
-  stop(failed) {
-    this.#isStopped = true;
-    this.#hasFailed ||= failed;
+  /**
+   * Ends the polls. A failure stays one.
+   * @param {import('./sign-off.js').Ending} ending
+   * @returns {Request} The request that signs off.
+   */
+  stop(ending) {
+    if (!this.#ending || this.#ending === 'clean') this.#ending = ending;
     this.#request.abort();
-    const request = this.#describe('DELETE');
-    if (this.#hasFailed) request.headers['Configsync-Exit'] = 'failure';
-    return request;
+    if (this.#ending === 'clean') return this.#describe('DELETE', { 'Configsync-Outcome': 'clean' });
+    // A start that got no keys says nothing about them.
+    const outcome = this.#ending === 'error' || this.#versions.rejection ? 'error' : 'unknown';
+    return this.#describe('DELETE', { 'Configsync-Exit': 'failure', 'Configsync-Outcome': outcome });
   }
 
-  #describe(method, wait = 0) {
-    const { seen, using, reason, revision } = this.#last;
-    const headers = { ...this.#identity, 'Configsync-Using': using };
-    if (seen) Object.assign(headers, { 'If-None-Match': seen, 'Configsync-Seen': seen });
+  /**
+   * @param {Request['method']} method
+   * @param {Record<string, string>} extra Further headers.
+   * @returns {Request}
+   */
+  #describe(method, extra, wait = 0) {
+    const reason = this.#versions.rejection?.message;
+    const revision = this.#versions.latest?.revision ?? this.#savedRevision;
+    /** @type {Record<string, string>} */
+    const headers = { ...this.#identity, ...extra, 'Configsync-Using': this.#using };
+    if (this.#seen) Object.assign(headers, { 'If-None-Match': this.#seen, 'Configsync-Seen': this.#seen });
     if (reason) headers['Configsync-Reason'] = encodeURIComponent(reason.slice(0, REASON_LIMIT).toWellFormed());
     if (revision > 0n) headers['Configsync-Revision'] = String(revision);
-    return { method, url: this.#urls[0], headers, env: this.#env, wait: seen ? wait : 0 };
+    return { method, target: this.#relays.target, headers, env: this.#env, wait };
   }
 
-  /** Polls once, and resolves to the pause before the next poll. */
-  async #step(wait) {
-    const { seen } = this.#last;
-    if (this.#mustMove && this.#urls.length > 1) {
-      // That relay would go on listing the instance as one that has found no keys.
-      if (this.#lacksKeys && !seen) await signOff(this.#describe('DELETE'));
-      this.#urls.push(this.#urls.shift());
+  /** @returns {Promise<number>} Retries a rejected version or polls once, and resolves to the pause that follows. */
+  async #step() {
+    if (await this.#versions.retry()) {
+      this.#noteAcceptance();
+      await this.#save();
+      return 0;
     }
-    this.#mustMove = true;
-    this.#lacksKeys = false;
+    const seen = this.#seen;
+    const maxWait = this.#mustMove ? MAX_WAIT_AFTER_MOVE : MAX_WAIT;
+    let pause = MIN_PAUSE;
     try {
-      this.#mustMove = !(await this.#poll(wait));
+      await this.#selectRelay();
+      this.#mustMove = !(await this.#poll(maxWait));
       this.#pause = MIN_PAUSE;
     } catch (error) {
-      if (this.#isStopped) return 0;
-      this.#problem = `${this.#urls[0]}: ${error.message || error.code}`;
-      this.#log(`poll failed: ${this.#problem}`);
-      this.#pause = Math.min(2 * this.#pause, this.#isCanary ? MAX_CANARY_PAUSE : MAX_PAUSE);
+      if (this.#ending) return 0;
+      this.#mustMove = true;
+      pause = this.#noteFailure(error);
     }
-    return this.#last.seen === seen ? this.#pause * (1 + Math.random()) : 0;
+    return this.#seen === seen ? Math.min(pause * (1 + Math.random()), this.#versions.retryDelay) : 0;
   }
 
-  /** Resolves to false if the relay is stale. */
-  async #poll(wait) {
-    if (this.#isStopped) return true;
+  /**
+   * @param {Error & { code?: string, syscall?: string }} error
+   * @returns {number} The pause before the next poll, without jitter.
+   */
+  #noteFailure(error) {
+    const { hasMoreAddresses, target } = this.#relays;
+    const address = target.address && !target.url.includes(target.address) ? ` (${target.address})` : '';
+    this.#problem = `${target.url}${address}: ${error.message || error.code}`;
+    if (error instanceof Refusal) this.#refusal = this.#problem;
+    // A name such as localhost often has an address on which nothing listens.
+    if (!hasMoreAddresses || error.syscall !== 'connect') this.#log(`poll failed: ${this.#problem}`);
+    if (hasMoreAddresses) return MIN_PAUSE;
+    this.#pause = Math.min(2 * this.#pause, this.#versions.latest?.isCandidate ? MAX_CANARY_PAUSE : MAX_PAUSE);
+    return this.#pause;
+  }
+
+  /** Stays with a relay that works, and otherwise moves to the next. */
+  async #selectRelay() {
+    // The relay would go on listing the instance as one that has found no keys.
+    const farewell = this.#lacksKeys && !this.#seen && this.#describe('DELETE', { 'Configsync-Outcome': 'unknown' });
+    this.#lacksKeys = false;
+    if (this.#mustMove) this.#relays.advance();
+    try {
+      await this.#relays.resolve(Math.min(CONNECT_TIMEOUT, this.#limit(0)));
+    } finally {
+      const { url, address } = this.#relays.target;
+      if (farewell && (farewell.target.url !== url || farewell.target.address !== address)) await signOff(farewell);
+    }
+  }
+
+  /**
+   * Returns the milliseconds that a request may take. The remaining addresses share what is left of a start's timeout.
+   * @param {number} wait
+   * @returns {number}
+   */
+  #limit(wait) {
+    const share = (this.#deadline - now() - 1_000 * wait) / this.#relays.remaining;
+    return Math.min(1_000 * wait + Math.max(MIN_ATTEMPT, share), this.#versions.retryDelay + MAX_RETRY_DELAY);
+  }
+
+  /**
+   * @param {number} maxWait
+   * @returns {Promise<boolean>} False if the relay is stale.
+   */
+  async #poll(maxWait) {
+    if (this.#ending) return true;
+    const left = Math.max(0, Math.min(this.#deadline - now(), this.#versions.retryDelay));
+    const wait = this.#seen && !this.#isSearching ? Math.min(maxWait, Math.ceil(left / 1_000)) : 0;
     this.#request = new AbortController();
-    const response = await send(this.#describe('GET', wait), this.#request.signal);
+    const response = await send(this.#describe('GET', { Prefer: 'commit' }, wait), this.#limit(wait), this.#request);
     const { status, headers, body } = response;
     this.#lacksKeys = status === 404;
     // The body of another success, such as a proxy's 203, has the keys.
-    if (status >= 400) throw new Error(`${status} ${body.slice(0, 300).trim()}`);
-    if (status !== 200 && status !== 304) throw new Error(`unexpected status ${status}`);
-    if (!headers.etag) throw new Error(`${status} without ETag`);
+    if (status >= 400) throw new Refusal(`${status} ${body.slice(0, MESSAGE_LIMIT).trim()}`);
+    if (status !== 200 && !(status === 304 && this.#seen)) throw new Refusal(`unexpected status ${status}`);
+    if (!headers.etag) throw new Refusal(`${status} without ETag`);
+    const isStale = 'configsync-stale' in headers;
+    if (!isStale) this.#versions.noteContact();
     await this.#handle(response);
-    return !('configsync-stale' in headers);
+    await this.#save();
+    return !isStale;
   }
 
+  /** @param {import('./request.js').Response} response */
   async #handle({ status, headers, body }) {
-    const last = this.#last;
-    const answer = { ...last, seen: headers.etag };
     const revision = BigInt(headers['configsync-revision'] ?? 0);
-    // A 304 may announce a promotion. Only a 200 may lower the revision, after a restore.
-    if (status === 200 || revision > last.revision) answer.revision = revision;
+    const commit = headers['configsync-commit'] || undefined;
+    const isCandidate = 'configsync-candidate' in headers;
     // A cache may repeat a response, and a 304 may respell the ETag.
-    if (status === 200 && answer.seen !== last.seen) {
-      try {
-        await this.#accept(body);
-        this.#unsaved = body;
-        answer.using = answer.seen;
-        answer.reason = '';
-      } catch (error) {
-        this.#unsaved = null;
-        answer.reason = error.message;
-        this.#problem = `rejected: ${error.message}`;
-        this.#log(this.#problem);
-      }
-    } else if (last.using === last.seen) {
-      answer.using = answer.seen;
+    if (status === 200 && headers.etag !== this.#seen) {
+      const isAccepted = await this.#versions.offer({ body, revision, commit, isCandidate });
+      this.#seen = headers.etag;
+      if (isAccepted) this.#noteAcceptance();
+      return;
     }
-    this.#last = answer;
-    this.#isCanary = 'configsync-candidate' in headers;
-    if (!this.#copy || this.#unsaved === null || this.#isCanary) return;
+    if (this.#using === this.#seen) this.#using = headers.etag;
+    this.#seen = headers.etag;
+    const version = this.#versions.latest;
+    // A 304 may announce a promotion. Only a 200 may lower the revision, after a restore.
+    if (status === 200 || revision > version.revision) version.revision = revision;
+    if (commit && (revision === version.revision || !version.commit)) version.commit = commit;
+    version.isCandidate = isCandidate;
+  }
+
+  #noteAcceptance() {
+    this.#using = this.#seen;
+    this.#unsaved = this.#versions.latest;
+  }
+
+  async #save() {
+    if (!this.#copy || !this.#unsaved || this.#unsaved.isCandidate) return;
     try {
-      await this.#copy.write(answer.revision, this.#unsaved);
-      this.#unsaved = null;
+      await this.#copy.write(this.#unsaved.revision, this.#unsaved.body);
+      this.#unsaved = undefined;
     } catch (error) {
       this.#log(`save failed: ${error.message}`);
     }
   }
 }
+
+/** A response that has no version. */
+class Refusal extends Error {}
+
+module.exports = { Follower };

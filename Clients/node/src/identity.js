@@ -1,24 +1,65 @@
-// The name under which a process appears in `status`, `wait` and rollouts.
+// The name under which a process appears in `status`, `wait` and rollouts, and what it declares about itself.
+'use strict';
 
-import cluster from 'node:cluster';
-import { hostname } from 'node:os';
-import { threadId } from 'node:worker_threads';
+const { cluster, os, realProcess, threads } = require('./builtins.js');
+const { Unavailable } = require('./errors.js');
 
-/** The number of this thread's followers of each prefix, since a relay needs a name for each. */
-const counts = new Map();
+/** @typedef {import('./request.js').Environment} Environment */
 
-/** Returns the headers. A cluster's workers also name their primary, and are canaries together with it. */
-export function identity(prefix, { instance, env, labels }) {
-  counts.set(prefix, (counts.get(prefix) ?? 0) + 1);
-  const number = (threadId ? `#t${threadId}` : '') + (counts.get(prefix) > 1 ? `#${counts.get(prefix)}` : '');
-  const name = (instance || env.CONFIGSYNC_INSTANCE || hostname()) + number;
+const PROGRAM_NAME = /^[A-Za-z0-9._-]{1,63}$/;
+
+// Jest loads the library once for each test file, and all those copies share a PID.
+const COUNTS = Symbol.for('configsync.followerCounts');
+realProcess[COUNTS] ??= new Map();
+/** @type {Map<string, number>} The number of this thread's followers of each prefix, which each need a name. */
+const counts = realProcess[COUNTS];
+
+/**
+ * @param {string | undefined} option
+ * @param {Environment} env
+ * @returns {string | undefined}
+ */
+function declaredProgram(option, env) {
+  const name = option || env.CONFIGSYNC_PROGRAM || undefined;
+  if (name === undefined || (typeof name === 'string' && PROGRAM_NAME.test(name))) return name;
+  const setting = option ? 'the option program' : 'CONFIGSYNC_PROGRAM';
+  throw new Unavailable(`${setting} must be 1 to 63 ASCII letters, digits, '.', '_' or '-'`);
+}
+
+/**
+ * @param {boolean | undefined} option
+ * @param {Environment} env
+ * @returns {boolean}
+ */
+function isJob(option, env) {
+  const value = String(option ?? env.CONFIGSYNC_ONCE ?? '').toLowerCase();
+  if (['1', 'true'].includes(value)) return true;
+  if (['', '0', 'false'].includes(value)) return false;
+  throw new Unavailable(`${option ? 'the option once' : 'CONFIGSYNC_ONCE'} must be 1, true, 0 or false`);
+}
+
+/**
+ * Returns the headers. A cluster's workers also name their primary, and are canaries together with it.
+ * @param {string} prefix
+ * @param {import('../index').Options<any>} options
+ * @returns {Record<string, string>}
+ */
+function identity(prefix, { instance, env, labels = {}, program, once }) {
+  const count = (counts.get(prefix) ?? 0) + 1;
+  counts.set(prefix, count);
+  const number = (threads.threadId ? `#t${threads.threadId}` : '') + (count > 1 ? `#${count}` : '');
+  const name = (instance || env.CONFIGSYNC_INSTANCE || os.hostname()) + number;
   const parent = cluster.isWorker ? process.ppid : process.pid;
+  /** @type {Record<string, string>} */
   const headers = {
     // Workers share their environment, so only a name from the code can do without a PID.
-    'Configsync-Instance': instance && !cluster.isWorker ? name : `${name}:${process.pid}`,
+    [once ? 'Configsync-Job' : 'Configsync-Instance']: instance && !cluster.isWorker ? name : `${name}:${process.pid}`,
     'Configsync-Parent': String(instance ? 0 : parent),
   };
+  if (program) headers['Configsync-Program'] = program;
   const pairs = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
   if (pairs.length > 0) headers['Configsync-Labels'] = pairs.join(',');
   return headers;
 }
+
+module.exports = { declaredProgram, identity, isJob };

@@ -1,31 +1,36 @@
 // The value that a service reads, and its lifecycle. index.d.ts documents the exports.
+// The package is CommonJS, which both `require` and `import` can load.
+'use strict';
 
-import { Worker } from 'node:worker_threads';
-import { Reject, reasonFor } from './errors.js';
-import { Follower } from './follower.js';
-import { parse } from './json.js';
-import { LocalFile } from './local-file.js';
-import { CONNECT_TIMEOUT, signOff } from './request.js';
+const { timers } = require('./builtins.js');
+const { MAX_DELAY } = require('./clock.js');
+const { fake, fixed } = require('./doubles.js');
+const { Reject, Unavailable, reasonFor } = require('./errors.js');
+const { Follower } = require('./follower.js');
+const { declaredProgram, isJob } = require('./identity.js');
+const { parse } = require('./json.js');
+const { LocalFile } = require('./local-file.js');
+const { close, closeAtExit } = require('./sign-off.js');
+const { Versions } = require('./versions.js');
 
-export { Reject, Unavailable } from './errors.js';
-
-/** The sources that have not signed off. */
-const sources = new Set();
-
-export function fixed(value) {
-  return { current: value, startedFromCopy: false, close: async () => {} };
-}
-
-export async function follow(prefix, decode, options = {}) {
+/** @type {typeof import('../index').follow} */
+async function follow(prefix, decode, options = {}) {
   const { onChange, timeout = 30_000, env = process.env, log = console.error } = options;
+  const program = declaredProgram(options.program, env);
+  const once = isJob(options.once, env);
+  const versions = new Versions(accept, log);
   let closing;
   const live = {
     startedFromCopy: false,
+    get status() {
+      return versions.status;
+    },
     close({ failed = false } = {}) {
-      closing ??= close(source, failed);
+      closing ??= close(source, failed ? 'error' : 'clean');
       return closing;
     },
   };
+  /** @param {string} body */
   async function accept(body) {
     let keys;
     try {
@@ -39,36 +44,22 @@ export async function follow(prefix, decode, options = {}) {
   }
   const folder = `/${prefix}/`.replace(/^\/+|\/+$/g, '/');
   const source = env.CONFIGSYNC_LOCAL_FILE
-    ? new LocalFile(env.CONFIGSYNC_LOCAL_FILE, accept, log)
-    : new Follower(folder, accept, { ...options, env, log });
-  if (sources.size === 0) process.once('exit', closeAtExit);
-  sources.add(source);
+    ? new LocalFile(env.CONFIGSYNC_LOCAL_FILE, versions)
+    : new Follower(folder, versions, { ...options, env, log, program, once });
+  closeAtExit(source);
   // A poll doesn't keep the process alive, but the start must.
-  const keepAlive = setInterval(() => {}, 60_000);
+  const keepAlive = timers.setInterval(() => {}, MAX_DELAY);
   try {
     live.startedFromCopy = await source.start(timeout);
   } catch (error) {
-    await close(source, true);
+    await close(source, 'no-start');
     throw error;
   } finally {
-    clearInterval(keepAlive);
+    timers.clearInterval(keepAlive);
   }
-  source.run();
+  if (!once) source.run();
   return live;
 }
 
-async function close(source, failed) {
-  const request = source.stop(failed);
-  if (request) await signOff(request);
-  sources.delete(source);
-  if (sources.size === 0) process.off('exit', closeAtExit);
-}
-
-/** An exiting process has no event loop, so it blocks while a thread sends the requests. */
-function closeAtExit(code) {
-  const requests = [...sources].map((source) => source.stop(code !== 0)).filter(Boolean);
-  if (requests.length === 0) return;
-  const done = new Int32Array(new SharedArrayBuffer(4));
-  new Worker(new URL('./sign-off.js', import.meta.url), { workerData: { requests, done }, execArgv: [] });
-  Atomics.wait(done, 0, 0, CONNECT_TIMEOUT);
-}
+// Node finds the names for `import` only in a literal of this form.
+module.exports = { fake, fixed, follow, Reject, Unavailable };

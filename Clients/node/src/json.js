@@ -1,12 +1,14 @@
-import { randomUUID } from 'node:crypto';
+'use strict';
+
+const { crypto } = require('./builtins.js');
 
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
 /** Parses JSON, with a bigint for each integer that `JSON.parse` would round. */
-export function parse(text) {
+function parse(text) {
   const source = text.replace(/^\ufeff/, '');
   if (!/\d{16}/.test(source)) return JSON.parse(source);
-  const mark = randomUUID();
+  const mark = crypto.randomUUID();
   const marked = source.replace(STRING_OR_NUMBER, (token) =>
     /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token)) ? `"${mark}${token}"` : token,
   );
@@ -14,3 +16,5 @@ export function parse(text) {
     typeof value === 'string' && value.startsWith(mark) ? BigInt(value.slice(mark.length)) : value,
   );
 }
+
+module.exports = { parse };

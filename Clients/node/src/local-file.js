@@ -1,50 +1,54 @@
 // A JSON file in the place of a relay.
+'use strict';
 
-import { readFile } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { Reject, Unavailable } from './errors.js';
+const { fs } = require('./builtins.js');
+const { sleep } = require('./clock.js');
+const { Unavailable } = require('./errors.js');
 
 /** The milliseconds between two reads. */
 const INTERVAL = 500;
 
-export class LocalFile {
+class LocalFile {
+  /** @type {string} */
   #path;
-  #accept;
-  #log;
-  #seen;
+  /** @type {import('./versions.js').Versions} */
+  #versions;
   #isClosed = false;
 
-  constructor(path, accept, log) {
+  /**
+   * @param {string} path
+   * @param {import('./versions.js').Versions} versions
+   */
+  constructor(path, versions) {
     this.#path = path;
-    this.#accept = accept;
-    this.#log = log;
+    this.#versions = versions;
   }
 
   /** Loads the file without waiting, so that a test fails at once. */
   async start() {
-    await this.#load().catch((error) => {
+    try {
+      await this.#versions.restore({ body: await fs.promises.readFile(this.#path, 'utf8'), revision: 1n });
+    } catch (error) {
       throw new Unavailable(`no valid configuration in ${this.#path}: ${error.message}`);
-    });
+    }
     return false;
   }
 
   /** Reloads the file until `stop`. A file that is missing changes nothing. */
   async run() {
-    for (;;) {
-      await sleep(INTERVAL, undefined, { ref: false });
+    while (!this.#isClosed) {
+      await sleep(INTERVAL);
+      const { latest } = this.#versions;
+      const body = await fs.promises.readFile(this.#path, 'utf8').catch(() => latest.body);
       if (this.#isClosed) return;
-      await this.#load().catch((error) => error instanceof Reject && this.#log(`rejected: ${error.message}`));
+      if (body === latest.body) await this.#versions.retry();
+      else await this.#versions.offer({ body, revision: latest.revision + 1n });
     }
   }
 
   stop() {
     this.#isClosed = true;
   }
-
-  async #load() {
-    const body = await readFile(this.#path, 'utf8');
-    if (body === this.#seen) return;
-    this.#seen = body;
-    await this.#accept(body);
-  }
 }
+
+module.exports = { LocalFile };

@@ -1,48 +1,107 @@
 // One request to a relay, on a new connection, so that renewed credentials take effect.
+'use strict';
 
-import { readFile } from 'node:fs/promises';
-import http from 'node:http';
-import https from 'node:https';
-import { buffer } from 'node:stream/consumers';
-import { gunzipSync } from 'node:zlib';
+const { consumers, fs, http, https, net, zlib } = require('./builtins.js');
+const { within } = require('./clock.js');
+const { hostOf } = require('./relays.js');
 
-export const CONNECT_TIMEOUT = 5_000;
+const CONNECT_TIMEOUT = 5_000;
 /** The milliseconds that a response may take beyond its wait. */
 const RESPONSE_TIMEOUT = 10_000;
 
-async function credentials(env) {
-  const files = ['CACERT', 'CERT', 'KEY', 'TOKEN_FILE'].map((name) => env[`CONFIGSYNC_${name}`]);
-  const contents = await Promise.all(files.map((path) => (path ? readFile(path, 'utf8') : undefined)));
+/**
+ * @typedef {Record<string, string | undefined>} Environment
+ * @typedef {{ status: number, headers: Record<string, string>, body: string }} Response
+ *
+ * @typedef {object} Request
+ * @property {'GET' | 'DELETE'} method
+ * @property {import('./relays.js').Target} target
+ * @property {Record<string, string>} headers
+ * @property {Environment} env
+ * @property {number} wait The seconds that the relay may hold the request.
+ */
+
+const CREDENTIAL_FILES = ['CONFIGSYNC_CACERT', 'CONFIGSYNC_CERT', 'CONFIGSYNC_KEY', 'CONFIGSYNC_TOKEN_FILE'];
+
+/**
+ * Returns the options for `http.request`, as plain data that a thread can be given.
+ * @param {Request} request
+ * @param {(string | undefined)[]} contents The contents of `CREDENTIAL_FILES`.
+ */
+function optionsFor({ method, target, headers, env, wait }, contents) {
   const [ca, cert, key = cert, given = env.CONFIGSYNC_TOKEN] = contents;
   const token = given?.replace(/\s/g, '');
+  const login = token ? { Authorization: `Bearer ${token}` } : {};
   const user = env.CONFIGSYNC_USER;
-  const auth = user && !user.includes(':') ? `${user}:${env.CONFIGSYNC_PASSWORD ?? ''}` : user;
-  return { options: { ca, cert, key, auth }, headers: token ? { Authorization: `Bearer ${token}` } : {} };
-}
-
-/** Sends a request that the relay may hold for `wait` seconds. Only a DELETE keeps the process alive. */
-export async function send({ method, url, headers, env, wait = 0 }, signal) {
-  const login = await credentials(env);
-  signal.throwIfAborted();
-  const options = {
-    ...login.options,
+  const url = new URL(`${target.url}?wait=${wait}s`);
+  const host = hostOf(url);
+  return {
     method,
-    headers: { ...headers, ...login.headers, 'Accept-Encoding': 'gzip' },
-    signal,
+    protocol: url.protocol,
+    host: target.address ?? host,
+    port: url.port,
+    path: url.pathname + url.search,
+    servername: net.isIP(host) ? '' : host,
+    headers: { Host: url.host, ...headers, ...login, 'Accept-Encoding': 'gzip' },
+    auth: user && !user.includes(':') ? `${user}:${env.CONFIGSYNC_PASSWORD ?? ''}` : user,
+    ca,
+    cert,
+    key,
     agent: false,
     timeout: CONNECT_TIMEOUT,
   };
+}
+
+/**
+ * Returns the options for `http.request` without the event loop.
+ * @param {Request} request
+ */
+function prepareSync(request) {
+  const paths = CREDENTIAL_FILES.map((name) => request.env[name]);
+  const contents = paths.map((path) => (path ? fs.readFileSync(path, 'utf8') : undefined));
+  return optionsFor(request, contents);
+}
+
+/** @type {(request: Request, signal: AbortSignal) => Promise<Response>} */
+async function exchange(request, signal) {
+  const paths = CREDENTIAL_FILES.map((name) => request.env[name]);
+  const contents = await Promise.all(paths.map((path) => (path ? fs.promises.readFile(path, 'utf8') : undefined)));
+  signal.throwIfAborted();
+  const options = { ...optionsFor(request, contents), signal };
   const response = await new Promise((resolve, reject) => {
-    const request = (url.startsWith('http:') ? http : https).request(`${url}?wait=${wait}s`, options, resolve);
+    const outgoing = (options.protocol === 'http:' ? http : https).request(options, resolve);
     // This timeout replaces the first once the socket is connected.
-    request.setTimeout(1_000 * wait + RESPONSE_TIMEOUT, () => request.destroy(new Error('timed out')));
-    if (method === 'GET') request.on('socket', (socket) => socket.unref());
-    request.on('error', reject).end();
+    outgoing.setTimeout(1_000 * request.wait + RESPONSE_TIMEOUT, () => outgoing.destroy(new Error('timed out')));
+    if (request.method === 'GET') outgoing.on('socket', (socket) => socket.unref());
+    outgoing.on('error', reject).end();
   });
-  const bytes = await buffer(response);
-  const body = bytes.length && response.headers['content-encoding'] === 'gzip' ? gunzipSync(bytes) : bytes;
+  const bytes = await consumers.buffer(response);
+  const body = bytes.length && response.headers['content-encoding'] === 'gzip' ? zlib.gunzipSync(bytes) : bytes;
   return { status: response.statusCode, headers: response.headers, body: body.toString() };
 }
 
-/** Sends a DELETE. If that fails, the instance's record expires. */
-export const signOff = (request) => send(request, AbortSignal.timeout(CONNECT_TIMEOUT)).catch(() => {});
+/**
+ * Sends a request. Only a DELETE keeps the process alive.
+ * @param {Request} request
+ * @param {number} limit The milliseconds that the whole exchange may take.
+ * @param {AbortController} controller Lets the caller cancel the request.
+ * @returns {Promise<Response>}
+ */
+async function send(request, limit, controller = new AbortController()) {
+  try {
+    return await within(limit, exchange(request, controller.signal));
+  } catch (error) {
+    controller.abort();
+    throw error;
+  }
+}
+
+/**
+ * Sends a DELETE. If that fails, the instance's record expires.
+ * @param {Request} request
+ */
+async function signOff(request) {
+  await send(request, CONNECT_TIMEOUT).catch(() => {});
+}
+
+module.exports = { CONNECT_TIMEOUT, prepareSync, send, signOff };

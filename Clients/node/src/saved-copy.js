@@ -1,14 +1,16 @@
 // A file with a revision and a prefix in its first line, followed by the relay's response.
+'use strict';
 
-import { randomUUID } from 'node:crypto';
-import { readFile, rename, rm, writeFile } from 'node:fs/promises';
+const { crypto, fs, path } = require('./builtins.js');
 
-export class SavedCopy {
+const { mkdir, readFile, rename, rm, writeFile } = fs.promises;
+
+class SavedCopy {
   #path;
   #prefix;
 
-  constructor(path, prefix) {
-    this.#path = path;
+  constructor(file, prefix) {
+    this.#path = file;
     this.#prefix = prefix;
   }
 
@@ -21,9 +23,12 @@ export class SavedCopy {
     return { revision: BigInt(revision), body };
   }
 
-  /** Replaces the file atomically, with mode 0600. */
+  /** Replaces the file atomically, with mode 0600. A missing directory is created, and hidden from Git. */
   async write(revision, body) {
-    const temporary = `${this.#path}.${randomUUID()}`;
+    const directory = path.dirname(this.#path);
+    const created = await mkdir(directory, { recursive: true, mode: 0o700 });
+    if (created) await writeFile(path.join(directory, '.gitignore'), '*\n');
+    const temporary = `${this.#path}.${crypto.randomUUID()}`;
     try {
       await writeFile(temporary, `${revision} ${this.#prefix}\n${body}`, { flag: 'wx', mode: 0o600, flush: true });
       await rename(temporary, this.#path);
@@ -32,3 +37,5 @@ export class SavedCopy {
     }
   }
 }
+
+module.exports = { SavedCopy };

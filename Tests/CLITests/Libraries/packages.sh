@@ -47,15 +47,17 @@ same "$(go run .)" 7
 enter node
 echo '{"type": "module"}' >package.json
 npm install --offline --no-audit --no-fund "./$(npm pack --silent "$origin/Clients/node")" >/dev/null
-cat >main.ts <<'TS'
-import { follow } from 'configsync';
+cat >main.mts <<'TS'
+import { fake, follow, type Live } from 'configsync';
 
-const settings = await follow('/a/', (keys) => keys as { pool: { size: number } });
-const size: number = settings.current.pool.size;
-console.log(size);
+follow('/a/', (keys) => keys as { pool: { size: number } }).then((settings) => {
+  const size: Live<number> = fake(settings.current.pool.size);
+  console.log(size.current, settings.status.isCanary);
+});
 TS
-tsc --strict --module nodenext --target es2022 main.ts
-same "$(node main.js)" 7
+cp main.mts main.cts
+tsc --strict --module node16 --target es2022 main.mts main.cts
+for file in main.mjs main.cjs; do same "$(node $file)" '7 false'; done
 
 enter java
 cp -rL /usr/share/maven-repo "$work/maven"
