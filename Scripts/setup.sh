@@ -127,6 +127,9 @@ python_client workers gunicorn==27.0.1 gevent==26.9.0 packaging uvicorn==0.58.0 
 
 python_client kubernetes kubernetes-validate==1.37.0 pyyaml
 
+quietly bash Tests/CLITests/Libraries/node-tools.sh || not_installed "Jest and esbuild" &
+installers+=($!)
+
 # CI may go without this one: see Tests/allowed-skips.txt.
 Scripts/newest-etcd.sh >/dev/null 2>&1 || echo "the newest etcd could not be unpacked (Scripts/newest-etcd.sh says why): tests against it are skipped" >&2
 
