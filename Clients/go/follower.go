@@ -6,10 +6,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"net/http"
-	"net/url"
-	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 )
 
@@ -20,46 +17,31 @@ const (
 	maxPause       = 5 * time.Second
 	// The time that a relay may hold a request. Many proxies give up after 60 seconds.
 	maxWait = 50 * time.Second
-	// The most characters of a reason, which must fit into a header.
-	reasonLimit = 500
+	// The time by which a relay that hangs may delay a retry.
+	maxRetryDelay = 8 * time.Second
 )
 
-// acknowledgement has the ETags of the last version received and of the one in use, which differ after a rejection.
-type acknowledgement struct {
-	seen, using, reason string
-	revision            int64
-	// The index of the relay in use.
-	relay int
+// exit is the way in which an instance ends, as its sign-off reports it.
+type exit struct {
+	isFailure bool
+	outcome   string
 }
 
-func (a acknowledgement) header() http.Header {
-	header := http.Header{"Configsync-Using": {a.using}}
-	if a.seen != "" {
-		header.Set("If-None-Match", a.seen)
-		header.Set("Configsync-Seen", a.seen)
-	}
-	if a.reason != "" {
-		header.Set("Configsync-Reason", url.PathEscape(fmt.Sprintf("%.*s", reasonLimit, a.reason)))
-	}
-	if a.revision > 0 {
-		header.Set("Configsync-Revision", strconv.FormatInt(a.revision, 10))
-	}
-	return header
-}
+var (
+	cleanExit = exit{outcome: "clean"}
+	errorExit = exit{isFailure: true, outcome: "error"}
+	// The start failed, but not because of the keys.
+	unavailableExit = exit{isFailure: true, outcome: "unknown"}
+	// The instance continues at another relay.
+	moveExit = exit{outcome: "unknown"}
+)
 
 // follower speaks the relay's protocol: each request acknowledges the previous response, and waits for the next.
 type follower struct {
-	relays *relays
-	copy   savedCopy
-	accept func([]byte) error
-	logf   func(string, ...any)
+	*versions
+	relays   *relays
+	rotation *rotation
 
-	last acknowledgement
-	// A copy of last for signOff, which runs in another goroutine.
-	published atomic.Pointer[acknowledgement]
-	unsaved   []byte
-	isCanary  bool
-	mustMove  bool
 	lacksKeys bool
 	pause     time.Duration
 	problem   error
@@ -67,36 +49,60 @@ type follower struct {
 
 func (f *follower) start(ctx context.Context) (fromCopy bool, err error) {
 	f.pause = minPause
-	var saved []byte
-	if f.copy.path != "" {
-		// The copy's revision keeps a stale relay from sending an older version.
-		if f.last.revision, saved, err = f.copy.read(); err != nil {
-			f.logf("no saved copy: %v", err)
-		}
-	}
-	for attempts := 1; ; attempts++ {
+	revision, saved := f.readCopy()
+	// The copy's revision keeps a stale relay from sending an older version.
+	f.last.revision = revision
+	f.publish()
+	for {
 		pause := f.step(ctx)
 		if f.last.using != "" {
 			return false, nil
 		}
-		hasAskedAll := attempts >= len(f.relays.urls) || f.last.seen != ""
-		isCopyDue := saved != nil && hasAskedAll && !f.isCanary
+		if f.rotation.isSearching() {
+			pause = 0
+		}
+		isCopyDue := saved != nil && !f.rotation.isSearching() && !f.last.isCandidate
 		isLate := !isCopyDue && !sleep(ctx, pause)
 		if isCopyDue || saved != nil && isLate {
 			if err = f.accept(saved); err == nil {
+				f.status.noteUse(origin{revision: revision})
 				return true, nil
 			}
 			f.logf("no saved copy: %v", err)
 			saved = nil
 		}
-		if !isLate {
-			continue
+		if isLate {
+			return false, f.giveUp(ctx.Err())
 		}
-		if f.problem == nil {
-			return false, fmt.Errorf("no valid configuration: %s: %w", f.relays.urls[f.last.relay], ctx.Err())
-		}
-		return false, fmt.Errorf("no valid configuration: %v: %w", f.problem, ctx.Err())
 	}
+}
+
+// readCopy returns a nil body if there is no copy.
+func (f *follower) readCopy() (revision int64, body []byte) {
+	if f.copy.path == "" {
+		return 0, nil
+	}
+	revision, body, err := f.copy.read()
+	if err != nil {
+		f.logf("no saved copy: %v", err)
+	}
+	return revision, body
+}
+
+// giveUp signs off after a start that has failed, and returns its error.
+func (f *follower) giveUp(cause error) error {
+	switch {
+	case cause == context.Canceled:
+		f.signOff(cleanExit)
+	case f.isRejecting():
+		f.signOff(errorExit)
+	default:
+		f.signOff(unavailableExit)
+	}
+	if f.problem == nil {
+		return fmt.Errorf("no valid configuration: %s: %w", f.rotation.current, cause)
+	}
+	return fmt.Errorf("no valid configuration: %v: %w", f.problem, cause)
 }
 
 func (f *follower) run(ctx context.Context) {
@@ -105,63 +111,106 @@ func (f *follower) run(ctx context.Context) {
 }
 
 // signOff ignores errors, since the instance's record expires anyway.
-func (f *follower) signOff(failed bool) {
-	last := *f.published.Load()
-	header := last.header()
-	if failed {
+func (f *follower) signOff(how exit) {
+	header := f.published.Load().header()
+	header.Set("Configsync-Outcome", how.outcome)
+	if how.isFailure {
 		header.Set("Configsync-Exit", "failure")
+	}
+	to := target{url: f.rotation.urls[0]}
+	if connected := f.relays.connected.Load(); connected != nil {
+		to = *connected
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), connectTimeout)
 	defer cancel()
-	_, _, _ = f.relays.send(ctx, http.MethodDelete, last.relay, header, 0)
+	_, _, _ = f.relays.send(ctx, http.MethodDelete, to, header, 0)
 }
 
-func (f *follower) publish() {
-	last := f.last
-	f.published.Store(&last)
-}
-
-// step polls once, and returns the pause before the next poll.
+// step retries a rejected version or polls once, and returns the pause before the next step.
 func (f *follower) step(ctx context.Context) time.Duration {
-	seen := f.last.seen
-	if f.mustMove && len(f.relays.urls) > 1 {
-		// That relay would go on listing the instance as one that has found no keys.
-		if f.lacksKeys && seen == "" {
-			f.signOff(false)
-		}
-		f.last.relay = (f.last.relay + 1) % len(f.relays.urls)
-	}
-	f.publish()
-	isCurrent, err := f.poll(ctx)
-	f.mustMove = !isCurrent
-	f.publish()
-	switch {
-	case ctx.Err() != nil:
+	if left, isPending := f.untilRetry(); isPending && left == 0 {
+		f.problem = f.retry()
 		return 0
-	case err == nil:
+	}
+	seen := f.last.seen
+	isCurrent, err := f.poll(ctx)
+	if ctx.Err() != nil {
+		return 0
+	}
+	if isCurrent {
+		f.rotation.noteSuccess()
+	} else {
+		f.rotation.noteFailure()
+	}
+	if err == nil {
 		f.pause = minPause
-	default:
-		f.problem = fmt.Errorf("%s: %w", f.relays.urls[f.last.relay], err)
+	} else {
+		f.problem = fmt.Errorf("%s: %w", f.rotation.current, err)
 		f.logf("poll failed: %v", f.problem)
-		if f.pause *= 2; f.isCanary && f.pause > maxCanaryPause {
-			f.pause = maxCanaryPause
-		} else if f.pause > maxPause {
-			f.pause = maxPause
-		}
+		f.backOff()
 	}
 	if f.last.seen != seen {
 		return 0
 	}
 	// Before Go 1.20, math/rand has the same seed in every process. An empty hash has a random one.
-	return f.pause + time.Duration(new(maphash.Hash).Sum64()%uint64(f.pause))
+	pause := f.pause + time.Duration(new(maphash.Hash).Sum64()%uint64(f.pause))
+	if left, isPending := f.untilRetry(); isPending {
+		return shorter(pause, left)
+	}
+	return pause
+}
+
+func (f *follower) backOff() {
+	switch {
+	case f.rotation.isSearching():
+	case f.last.isCandidate:
+		f.pause = shorter(2*f.pause, maxCanaryPause)
+	default:
+		f.pause = shorter(2*f.pause, maxPause)
+	}
+}
+
+// limits returns the time for which the relay may hold the next request, and the time that the request may take.
+func (f *follower) limits(ctx context.Context) (wait, limit time.Duration) {
+	wait, limit = maxWait, requestTimeout
+	// Without a wait, a relay that hangs or is stale shows it soon.
+	if f.last.seen == "" || f.rotation.isSearching() {
+		wait = 0
+	}
+	// Only a start has a deadline. Each relay gets a share of the time.
+	if deadline, isStart := ctx.Deadline(); isStart && wait == 0 && f.rotation.untried() > 1 {
+		limit = time.Until(deadline) / time.Duration(f.rotation.untried())
+	}
+	if left, isPending := f.untilRetry(); isPending {
+		wait = shorter(wait, left.Truncate(time.Second)+time.Second)
+		limit = shorter(limit, left+maxRetryDelay)
+	}
+	return wait, limit
+}
+
+// request sends a GET to the relay whose turn it is.
+func (f *follower) request(ctx context.Context) (*http.Response, []byte, error) {
+	previous := f.rotation.current
+	_, limit := f.limits(ctx)
+	resolving, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	if err := f.rotation.choose(resolving); err != nil {
+		return nil, nil, err
+	}
+	// The previous relay would go on listing the instance as one that has found no keys.
+	if f.lacksKeys && f.last.seen == "" && f.rotation.current != previous {
+		f.signOff(moveExit)
+	}
+	wait, limit := f.limits(ctx)
+	ctx, cancel = context.WithTimeout(ctx, limit)
+	defer cancel()
+	header := f.last.header()
+	header.Set("Prefer", "commit")
+	return f.relays.send(ctx, http.MethodGet, f.rotation.current, header, wait)
 }
 
 func (f *follower) poll(ctx context.Context) (isCurrent bool, err error) {
-	wait := maxWait
-	if f.last.seen == "" {
-		wait = 0
-	}
-	response, body, err := f.relays.send(ctx, http.MethodGet, f.last.relay, f.last.header(), wait)
+	response, body, err := f.request(ctx)
 	f.lacksKeys = err == nil && response.StatusCode == http.StatusNotFound
 	switch {
 	case err != nil:
@@ -169,48 +218,26 @@ func (f *follower) poll(ctx context.Context) (isCurrent bool, err error) {
 	// The body of another success, such as a proxy's 203, has the keys.
 	case response.StatusCode >= http.StatusBadRequest:
 		return false, fmt.Errorf("%d %.300s", response.StatusCode, strings.TrimSpace(string(body)))
-	case response.StatusCode != http.StatusOK && response.StatusCode != http.StatusNotModified:
+	case response.StatusCode != http.StatusOK && (response.StatusCode != http.StatusNotModified || f.last.seen == ""):
 		return false, fmt.Errorf("unexpected status %d", response.StatusCode)
 	case response.Header.Get("ETag") == "":
 		return false, errors.New(response.Status + " without ETag")
 	}
-	f.handle(response, body)
-	return response.Header.Get("Configsync-Stale") == "", nil
+	isCurrent = response.Header.Get("Configsync-Stale") == ""
+	if isCurrent {
+		f.status.noteContact()
+	}
+	if rejection := f.receive(response, body); rejection != nil {
+		f.problem = rejection
+	}
+	return isCurrent, nil
 }
 
-func (f *follower) handle(response *http.Response, body []byte) {
-	etag := response.Header.Get("ETag")
-	hasBody := response.StatusCode == http.StatusOK
-	// A 304 may announce a promotion. Only a 200 may lower the revision, after a restore. A missing one counts as 0.
-	revision, _ := strconv.ParseInt(response.Header.Get("Configsync-Revision"), 10, 64)
-	if hasBody || revision > f.last.revision {
-		f.last.revision = revision
+func shorter(a, b time.Duration) time.Duration {
+	if a < b {
+		return a
 	}
-	// A cache may repeat a response, and a 304 may respell the ETag.
-	if !hasBody || etag == f.last.seen {
-		if f.last.using == f.last.seen {
-			f.last.using = etag
-		}
-	} else if err := f.accept(body); err != nil {
-		f.unsaved = nil
-		f.last.reason = err.Error()
-		f.problem = fmt.Errorf("rejected: %w", err)
-		f.logf("%v", f.problem)
-	} else {
-		f.unsaved = body
-		f.last.using = etag
-		f.last.reason = ""
-	}
-	f.last.seen = etag
-	f.isCanary = response.Header.Get("Configsync-Candidate") != ""
-	if f.copy.path == "" || f.unsaved == nil || f.isCanary {
-		return
-	}
-	if err := f.copy.write(f.last.revision, f.unsaved); err != nil {
-		f.logf("save failed: %v", err)
-	} else {
-		f.unsaved = nil
-	}
+	return b
 }
 
 // sleep returns false if the context has ended.

@@ -17,12 +17,20 @@ const defaultStartTimeout = 30 * time.Second
 
 // Options are the settings of FollowWith. All are optional.
 type Options[T any] struct {
+	// Decode turns the JSON text into the service's type. An error or a panic rejects the version.
+	// The default is encoding/json.
+	Decode func(body []byte) (T, error)
 	// Check validates a decoded value. An error or a panic rejects the version.
 	Check func(*T) error
 	// OnChange runs before each swap, and may reject the version too.
 	OnChange func(old, next *T) error
 	// SavedCopy is a file for the last accepted version, including its secrets in plaintext.
+	// A missing directory is created with mode 0700 and a .gitignore.
 	SavedCopy string
+	// Program names the program, so that it gets its own canary. The default is CONFIGSYNC_PROGRAM.
+	Program string
+	// Once declares a job, which reads the live keys once and is never a canary. The default is CONFIGSYNC_ONCE.
+	Once bool
 	// Labels let a rollout's steps select this instance.
 	Labels map[string]string
 	// StartTimeout limits the wait for a valid version. The default is 30 seconds, and a negative one means no limit.
@@ -36,17 +44,18 @@ type Options[T any] struct {
 // Live is a configuration that is replaced as a whole after each valid commit. It is safe for concurrent use.
 type Live[T any] struct {
 	value    atomic.Pointer[T]
+	status   sharedStatus
 	fromCopy bool
-	stop     func(failed bool)
+	stop     func(exit)
 	stopped  sync.Once
 }
 
 // source delivers the versions of a configuration.
 type source interface {
-	// start returns once a version is accepted.
+	// start returns once a version is accepted. If it fails, it has signed off.
 	start(ctx context.Context) (fromCopy bool, err error)
 	run(ctx context.Context)
-	signOff(failed bool)
+	signOff(how exit)
 }
 
 // Follow returns a prefix's configuration once it is valid, and keeps it current until Close.
@@ -57,8 +66,18 @@ func Follow[T any](ctx context.Context, prefix string, check func(*T) error) (*L
 
 // FollowWith is Follow with more options.
 func FollowWith[T any](ctx context.Context, prefix string, options Options[T]) (*Live[T], error) {
+	if options.Getenv == nil {
+		options.Getenv = os.Getenv
+	}
+	if options.Logf == nil {
+		options.Logf = log.Printf
+	}
+	declared, err := newRole(options.Program, options.Once, options.Getenv)
+	if err != nil {
+		return nil, err
+	}
 	live := &Live[T]{}
-	versions, err := options.source(prefix, func(body []byte) error { return live.accept(body, options) })
+	updates, err := options.source(prefix, declared, live)
 	if err != nil {
 		return nil, err
 	}
@@ -70,50 +89,45 @@ func FollowWith[T any](ctx context.Context, prefix string, options Options[T]) (
 		ctx, cancel = context.WithTimeout(ctx, options.StartTimeout)
 		defer cancel()
 	}
-	if live.fromCopy, err = versions.start(ctx); err != nil {
-		versions.signOff(ctx.Err() != context.Canceled)
+	if live.fromCopy, err = updates.start(ctx); err != nil {
 		return nil, err
 	}
-	running, cancel := context.WithCancel(context.Background())
-	live.stop = func(failed bool) {
-		cancel()
-		versions.signOff(failed)
+	if declared.isJob {
+		live.stop = updates.signOff
+		return live, nil
 	}
-	go versions.run(running)
+	running, cancel := context.WithCancel(context.Background())
+	live.stop = func(how exit) {
+		cancel()
+		updates.signOff(how)
+	}
+	go updates.run(running)
 	return live, nil
-}
-
-// Fixed returns a configuration that never changes, for unit tests.
-func Fixed[T any](value T) *Live[T] {
-	live := &Live[T]{stop: func(bool) {}}
-	live.value.Store(&value)
-	return live
 }
 
 // Current returns the latest valid value, which must not be modified. Call it once per request.
 func (l *Live[T]) Current() *T { return l.value.Load() }
+
+// Status returns a snapshot of the configuration's state.
+func (l *Live[T]) Status() Status { return l.status.snapshot() }
 
 // StartedFromCopy reports whether no relay had a valid version at the start.
 func (l *Live[T]) StartedFromCopy() bool { return l.fromCopy }
 
 // Close stops following, and signs off. If it is deferred, it reports a panic as a crash.
 func (l *Live[T]) Close() {
-	cause := recover()
-	l.stopped.Do(func() { l.stop(cause != nil) })
-	if cause != nil {
+	if cause := recover(); cause != nil {
+		l.CloseFailed()
 		panic(cause)
 	}
+	l.stopped.Do(func() { l.stop(cleanExit) })
 }
 
-// CloseFailed is Close for a service that exits with an error. A canary then fails its rollout.
-func (l *Live[T]) CloseFailed() { l.stopped.Do(func() { l.stop(true) }) }
+// CloseFailed is Close for a service that exits with an error, which counts against the version in use.
+func (l *Live[T]) CloseFailed() { l.stopped.Do(func() { l.stop(errorExit) }) }
 
-// accept swaps in a valid version, or returns a Rejection.
-func (l *Live[T]) accept(body []byte, options Options[T]) (err error) {
-	body = bytes.TrimPrefix(body, []byte("\ufeff"))
-	if !json.Valid(body) {
-		return Reject("invalid JSON")
-	}
+// swap stores the value that produce returns, unless it or onChange fails. The error is then a Reject.
+func (l *Live[T]) swap(produce func() (*T, error), onChange func(old, next *T) error) (err error) {
 	// Before Go 1.21, recover can't tell panic(nil) from no panic.
 	hasReturned := false
 	defer func() {
@@ -121,16 +135,9 @@ func (l *Live[T]) accept(body []byte, options Options[T]) (err error) {
 			err = panicRejection(recover())
 		}
 	}()
-	next := new(T)
-	decoder := json.NewDecoder(bytes.NewReader(body))
-	// A float64 in an interface would change large integers.
-	decoder.UseNumber()
-	err = decoder.Decode(next)
-	if err == nil && options.Check != nil {
-		err = options.Check(next)
-	}
-	if old := l.value.Load(); err == nil && old != nil && options.OnChange != nil {
-		err = options.OnChange(old, next)
+	next, err := produce()
+	if old := l.value.Load(); err == nil && old != nil && onChange != nil {
+		err = onChange(old, next)
 	}
 	hasReturned = true
 	if err != nil {
@@ -140,20 +147,43 @@ func (l *Live[T]) accept(body []byte, options Options[T]) (err error) {
 	return nil
 }
 
-func (o Options[T]) source(prefix string, accept func([]byte) error) (source, error) {
-	if o.Getenv == nil {
-		o.Getenv = os.Getenv
+// decode returns the checked value of a version.
+func (o Options[T]) decode(body []byte) (next *T, err error) {
+	body = bytes.TrimPrefix(body, []byte("\ufeff"))
+	if !json.Valid(body) {
+		return nil, Reject("invalid JSON")
 	}
-	if o.Logf == nil {
-		o.Logf = log.Printf
+	next = new(T)
+	if o.Decode != nil {
+		// The body is still needed for the saved copy or a retry, and the decoder may modify its argument.
+		*next, err = o.Decode(append([]byte(nil), body...))
+	} else {
+		decoder := json.NewDecoder(bytes.NewReader(body))
+		// A float64 in an interface would change large integers.
+		decoder.UseNumber()
+		err = decoder.Decode(next)
+	}
+	if err == nil && o.Check != nil {
+		err = o.Check(next)
+	}
+	return next, err
+}
+
+func (o Options[T]) source(prefix string, declared role, live *Live[T]) (source, error) {
+	accept := func(body []byte) error {
+		return live.swap(func() (*T, error) { return o.decode(body) }, o.OnChange)
 	}
 	if path := o.Getenv("CONFIGSYNC_LOCAL_FILE"); path != "" {
-		return &localFile{path: path, accept: accept, logf: o.Logf}, nil
+		return &localFile{path: path, accept: accept, status: &live.status, logf: o.Logf}, nil
 	}
-	folder := strings.TrimSuffix("/"+strings.Trim(prefix, "/"), "/") + "/"
-	relays, err := newRelays(folder, o.Labels, o.Getenv)
+	prefix = strings.TrimSuffix("/"+strings.Trim(prefix, "/"), "/") + "/"
+	rotation, err := newRotation(o.Getenv("CONFIGSYNC_RELAYS"), prefix)
 	if err != nil {
 		return nil, err
 	}
-	return &follower{relays: relays, copy: savedCopy{path: o.SavedCopy, prefix: folder}, accept: accept, logf: o.Logf}, nil
+	return &follower{
+		versions: &versions{copy: newSavedCopy(o.SavedCopy, prefix), accept: accept, status: &live.status, logf: o.Logf},
+		relays:   &relays{identity: declared.identity(prefix, o.Labels, o.Getenv("CONFIGSYNC_INSTANCE")), getenv: o.Getenv},
+		rotation: rotation,
+	}, nil
 }

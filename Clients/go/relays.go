@@ -4,16 +4,13 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
-	"net/url"
 	"os"
-	"sort"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -24,78 +21,33 @@ const (
 	requestTimeout  = 3 * time.Minute
 )
 
-// followers counts the followers of each prefix in this process, since a relay needs a name for each.
-var followers = struct {
-	sync.Mutex
-	counts map[string]int
-}{counts: map[string]int{}}
-
-// relays has the URLs of one prefix at each relay, and this instance's identity.
+// relays sends requests with this instance's identity and credentials.
 type relays struct {
-	urls     []string
-	instance string
-	labels   string
+	identity http.Header
 	getenv   func(string) string
-}
-
-func newRelays(prefix string, labels map[string]string, getenv func(string) string) (*relays, error) {
-	r := &relays{getenv: getenv}
-	path := (&url.URL{Path: "/config/v1" + prefix}).EscapedPath()
-	for _, base := range strings.Fields(strings.ReplaceAll(getenv("CONFIGSYNC_RELAYS"), ",", " ")) {
-		if !strings.HasPrefix(base, "http://") && !strings.HasPrefix(base, "https://") || strings.Contains(base, "@") {
-			return nil, errors.New("CONFIGSYNC_RELAYS takes http:// and https:// URLs without a login")
-		}
-		r.urls = append(r.urls, strings.TrimRight(base, "/")+path)
-	}
-	if len(r.urls) == 0 {
-		return nil, errors.New("set CONFIGSYNC_RELAYS to a relay's URL, or CONFIGSYNC_LOCAL_FILE")
-	}
-	pairs := make([]string, 0, len(labels))
-	for key, value := range labels {
-		pairs = append(pairs, key+"="+value)
-	}
-	sort.Strings(pairs)
-	r.labels = strings.Join(pairs, ",")
-	r.instance = instanceName(prefix, getenv("CONFIGSYNC_INSTANCE"))
-	return r, nil
-}
-
-func instanceName(prefix, given string) string {
-	followers.Lock()
-	defer followers.Unlock()
-	followers.counts[prefix]++
-	number := ""
-	if followers.counts[prefix] > 1 {
-		number = fmt.Sprint("#", followers.counts[prefix])
-	}
-	if given != "" {
-		return given + number
-	}
-	// Without a host name, the process ID still gives a valid name.
-	host, _ := os.Hostname()
-	return fmt.Sprint(host, number, ":", os.Getpid())
+	// The last relay that accepted a connection, which gets the sign-off.
+	connected atomic.Pointer[target]
 }
 
 // send uses a new connection, so that renewed credentials take effect. The transport handles gzip.
 func (r *relays) send(
-	ctx context.Context, method string, index int, header http.Header, wait time.Duration,
+	ctx context.Context, method string, to target, header http.Header, wait time.Duration,
 ) (*http.Response, []byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, method, fmt.Sprintf("%s?wait=%.0fs", r.urls[index], wait.Seconds()), nil)
+	request, err := http.NewRequestWithContext(ctx, method, fmt.Sprintf("%s?wait=%.0fs", to.url, wait.Seconds()), nil)
 	if err != nil {
 		return nil, nil, err
 	}
 	request.Header = header
-	header.Set("Configsync-Instance", r.instance)
-	if r.labels != "" {
-		header.Set("Configsync-Labels", r.labels)
+	for name, values := range r.identity {
+		header[name] = values
 	}
 	if err := r.authorize(request); err != nil {
 		return nil, nil, err
 	}
 	transport := http.Transport{
-		DialContext:           (&net.Dialer{Timeout: connectTimeout}).DialContext,
+		DialContext:           func(_ context.Context, _, host string) (net.Conn, error) { return r.dial(ctx, to, host) },
 		DisableKeepAlives:     true,
 		TLSHandshakeTimeout:   connectTimeout,
 		ResponseHeaderTimeout: wait + responseTimeout,
@@ -112,6 +64,18 @@ func (r *relays) send(
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
 	return response, body, err
+}
+
+// dial connects to the target's address. The Host header and the TLS name still come from the URL.
+func (r *relays) dial(ctx context.Context, to target, hostAndPort string) (net.Conn, error) {
+	if _, port, err := net.SplitHostPort(hostAndPort); err == nil && to.address != "" {
+		hostAndPort = net.JoinHostPort(to.address, port)
+	}
+	connection, err := (&net.Dialer{Timeout: connectTimeout}).DialContext(ctx, "tcp", hostAndPort)
+	if err == nil {
+		r.connected.Store(&to)
+	}
+	return connection, err
 }
 
 func (r *relays) authorize(request *http.Request) error {
