@@ -18,6 +18,8 @@ public final class Configsync<T> {
   private final Function<String, T> decode;
   private BiConsumer<T, T> onChange = (old, next) -> {};
   private Path savedCopy;
+  private String program;
+  private Boolean once;
   private Map<String, String> labels = Map.of();
   private Duration timeout = Duration.ofSeconds(30);
   private Map<String, String> environment = System.getenv();
@@ -45,9 +47,17 @@ public final class Configsync<T> {
 
   /** Returns a configuration that never changes, for unit tests. */
   public static <T> Live<T> fixed(T value) {
-    var live = new Live<T>();
-    live.swap(value);
-    return live;
+    return new Live<>(value);
+  }
+
+  /** Returns a configuration that changes with {@link Fake#publish}, for unit tests. */
+  public static <T> Fake<T> fake(T value) {
+    return fake(value, (old, next) -> {});
+  }
+
+  /** Is {@link #fake(Object)} with a hook, like that of {@link #onChange}. */
+  public static <T> Fake<T> fake(T value, BiConsumer<T, T> onChange) {
+    return new Fake<>(value, onChange);
   }
 
   /** Sets a function that gets the old and the new value before each swap, and may reject the version too. */
@@ -56,9 +66,24 @@ public final class Configsync<T> {
     return this;
   }
 
-  /** Sets a file for the last accepted version, including its secrets in plaintext. Null means none. */
+  /**
+   * Sets a file for the last accepted version, including its secrets in plaintext. Null means none. A missing directory
+   * is created with mode 0700 and a .gitignore.
+   */
   public Configsync<T> savedCopy(Path savedCopy) {
     this.savedCopy = savedCopy;
+    return this;
+  }
+
+  /** Names the program, so that it gets its own canary. The default is {@code CONFIGSYNC_PROGRAM}. */
+  public Configsync<T> program(String program) {
+    this.program = program;
+    return this;
+  }
+
+  /** Declares a job, which reads the live keys once and is never a canary. The default is {@code CONFIGSYNC_ONCE}. */
+  public Configsync<T> once(boolean once) {
+    this.once = once;
     return this;
   }
 
@@ -89,34 +114,29 @@ public final class Configsync<T> {
   /**
    * Returns the configuration once it is valid.
    *
-   * @throws Unavailable if there is no valid version
+   * @throws Unavailable if there is no valid version, or a setting is invalid
    */
   public Live<T> follow() {
-    var live = new Live<T>();
-    var listener = onChange;
-    Consumer<String> accept = body -> accept(body, live, listener);
-    var path = environment.getOrDefault("CONFIGSYNC_LOCAL_FILE", "");
-    var copy = savedCopy == null ? null : new SavedCopy(savedCopy.toAbsolutePath(), prefix);
-    Source source = path.isEmpty()
-        ? new Follower(new Relays(prefix, labels, environment), copy, accept, log)
-        : new LocalFile(Path.of(path), accept, log);
+    var role = Role.of(program, once, environment);
+    var live = new Live<T>(null);
+    var source = source(role, live);
     live.start(source, timeout);
+    if (!role.isJob()) {
+      live.keepCurrent(source);
+    }
     return live;
   }
 
-  private void accept(String body, Live<T> live, BiConsumer<T, T> listener) {
-    try {
-      T next = decode.apply(body);
-      if (next == null) {
-        throw new Reject("the decoder returned null");
-      }
-      if (live.current() != null) {
-        listener.accept(live.current(), next);
-      }
-      live.swap(next);
-    } catch (Throwable error) {
-      // An AssertionError or a StackOverflowError must not end the thread either.
-      throw Reject.of(error);
+  private Source source(Role role, Live<T> live) {
+    var listener = onChange;
+    Consumer<String> accept = body -> live.swap(() -> decode.apply(body), listener);
+    var path = environment.getOrDefault("CONFIGSYNC_LOCAL_FILE", "");
+    if (!path.isEmpty()) {
+      return new LocalFile(Path.of(path), accept, live.state, log);
     }
+    var rotation = new Rotation(environment.getOrDefault("CONFIGSYNC_RELAYS", ""), prefix);
+    var identity = role.identity(prefix, labels, environment.getOrDefault("CONFIGSYNC_INSTANCE", ""));
+    var copy = savedCopy == null ? null : new SavedCopy(savedCopy.toAbsolutePath(), prefix);
+    return new Follower(new Relays(identity, environment), rotation, new Versions(copy, accept, live.state, log), log);
   }
 }

@@ -14,13 +14,20 @@ final class LocalFile implements Source {
 
   private final Path path;
   private final Consumer<String> accept;
+  private final SharedStatus status;
   private final Consumer<String> log;
   private final CountDownLatch closed = new CountDownLatch(1);
   private String seen;
+  /** The number of versions that the file has had. */
+  private long revision;
+  /** Null unless the last version was rejected. */
+  private Deadline retry;
+  private String loggedReason;
 
-  LocalFile(Path path, Consumer<String> accept, Consumer<String> log) {
+  LocalFile(Path path, Consumer<String> accept, SharedStatus status, Consumer<String> log) {
     this.path = path;
     this.accept = accept;
+    this.status = status;
     this.log = log;
   }
 
@@ -41,7 +48,12 @@ final class LocalFile implements Source {
       try {
         load();
       } catch (Reject error) {
-        log.accept("rejected: " + error.getMessage());
+        retry = Deadline.after(Versions.RETRY_INTERVAL);
+        status.noteRejection(revision, error);
+        if (!error.getMessage().equals(loggedReason)) {
+          loggedReason = error.getMessage();
+          log.accept("rejected: " + loggedReason);
+        }
       } catch (IOException missing) {
         // The last version stays.
       }
@@ -49,7 +61,12 @@ final class LocalFile implements Source {
   }
 
   @Override
-  public void close(boolean failed) {
+  public boolean isRejecting() {
+    return retry != null;
+  }
+
+  @Override
+  public void close(Exit exit) {
     closed.countDown();
   }
 
@@ -57,7 +74,13 @@ final class LocalFile implements Source {
     var body = Files.readString(path).replaceFirst("^\ufeff", "");
     if (!body.equals(seen)) {
       seen = body;
-      accept.accept(body);
+      revision++;
+      loggedReason = null;
+    } else if (!isRejecting() || !retry.hasPassed()) {
+      return;
     }
+    accept.accept(body);
+    retry = null;
+    status.noteUse(Origin.of(revision));
   }
 }

@@ -2,147 +2,165 @@ package configsync;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.io.ByteArrayInputStream;
-import java.io.EOFException;
+import java.io.BufferedInputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
-import java.net.HttpURLConnection;
+import java.io.InputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Proxy;
-import java.net.URI;
-import java.net.URL;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.net.URLEncoder;
-import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
+import java.time.Duration;
 import java.util.Base64;
-import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
-import java.util.zip.GZIPInputStream;
-import javax.net.ssl.HttpsURLConnection;
+import java.util.TreeMap;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
 
-/** The URLs of one prefix at each relay, and this instance's identity. */
+/**
+ * Sends requests with this instance's identity and credentials. It uses sockets, since the JDK's HTTP clients can't
+ * connect to a given address of a host name.
+ */
 final class Relays {
-  static final int CONNECT_TIMEOUT_MILLIS = 5_000;
-  /** The time that a response may take beyond its wait. */
-  private static final int RESPONSE_TIMEOUT_MILLIS = 10_000;
-  /** The number of this process's followers of each prefix, since a relay needs a name for each. */
-  private static final Map<String, Integer> COUNTS = new ConcurrentHashMap<>();
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+  /** The time for which a relay may be silent beyond the request's wait. */
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
-  private final List<String> urls;
+  private final Map<String, String> identity;
   private final Map<String, String> environment;
-  private final String instance;
-  private final String labels;
-  private volatile int index;
+  /** The last relay that accepted a connection, which gets the sign-off. */
+  private volatile Target connected;
+  private Socket polling;
+  private boolean hasStopped;
 
-  Relays(String prefix, Map<String, String> labels, Map<String, String> environment) {
+  Relays(Map<String, String> identity, Map<String, String> environment) {
+    this.identity = identity;
     this.environment = environment;
-    var bases = Arrays.stream(variable("RELAYS").split("[\\s,]+")).filter(base -> !base.isEmpty()).toList();
-    if (bases.isEmpty()) {
-      throw new Unavailable("set CONFIGSYNC_RELAYS to a relay's URL, or CONFIGSYNC_LOCAL_FILE");
-    }
-    if (!bases.stream().allMatch(base -> base.matches("https?://[^@]*"))) {
-      throw new Unavailable("CONFIGSYNC_RELAYS takes http:// and https:// URLs without a login");
-    }
-    var path = "/config/v1" + percentEncoded(prefix).replace("%2F", "/");
-    urls = bases.stream().map(base -> base.replaceFirst("/+$", "") + path).toList();
-    this.labels = labels.entrySet().stream()
-        .map(label -> label.getKey() + "=" + label.getValue())
-        .sorted()
-        .collect(Collectors.joining(","));
-    int count = COUNTS.merge(prefix, 1, Integer::sum);
-    var number = count > 1 ? "#" + count : "";
-    var given = variable("INSTANCE");
-    instance = given.isEmpty() ? hostName() + number + ":" + ProcessHandle.current().pid() : given + number;
   }
 
   static String percentEncoded(String text) {
     return URLEncoder.encode(text, UTF_8).replace("+", "%20");
   }
 
-  int count() {
-    return urls.size();
-  }
-
-  String url() {
-    return urls.get(index);
-  }
-
-  void rotate() {
-    index = (index + 1) % urls.size();
-  }
-
-  /** Prepares a request on a new connection. HttpClient would have no timeout for the body. */
-  HttpURLConnection open(String method, Map<String, String> headers, int waitSeconds) throws IOException {
-    var connection = (HttpURLConnection) address(waitSeconds).openConnection(Proxy.NO_PROXY);
-    if (connection instanceof HttpsURLConnection https) {
-      https.setSSLSocketFactory(new Tls(variable("CACERT"), variable("CERT"), variable("KEY")).sockets());
-    }
-    connection.setRequestMethod(method);
-    connection.setInstanceFollowRedirects(false);
-    connection.setUseCaches(false);
-    connection.setConnectTimeout(CONNECT_TIMEOUT_MILLIS);
-    connection.setReadTimeout(1_000 * waitSeconds + RESPONSE_TIMEOUT_MILLIS);
-    headers.forEach(connection::setRequestProperty);
-    connection.setRequestProperty("Accept", "application/json");
-    connection.setRequestProperty("Accept-Encoding", "gzip");
-    connection.setRequestProperty("Connection", "close");
-    connection.setRequestProperty("Configsync-Instance", instance);
-    if (!labels.isEmpty()) {
-      connection.setRequestProperty("Configsync-Labels", labels);
-    }
-    authorize(connection);
-    return connection;
-  }
-
-  /** Returns the decompressed body of a response. */
-  static String read(HttpURLConnection connection) throws IOException {
-    int status = connection.getResponseCode();
-    try (var stream = status < 400 ? connection.getInputStream() : connection.getErrorStream()) {
-      if (stream == null || status == HttpURLConnection.HTTP_NOT_MODIFIED) {
-        return "";
-      }
-      var bytes = stream.readAllBytes();
-      if (bytes.length < connection.getContentLength()) {
-        throw new EOFException("the response is truncated");
-      }
-      if (!"gzip".equals(connection.getContentEncoding())) {
-        return new String(bytes, UTF_8);
-      }
-      try (var plain = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
-        return new String(plain.readAllBytes(), UTF_8);
-      }
+  /** Sends a GET that the relay may hold for {@code wait}, and that fails after {@code limit}. */
+  Response poll(Target target, Map<String, String> headers, Duration wait, Duration limit) throws IOException {
+    try (var socket = pollingSocket()) {
+      return exchange(socket, target, request("GET", target, headers, wait), wait, limit);
     }
   }
 
-  private URL address(int waitSeconds) throws IOException {
-    return URI.create(url() + "?wait=" + waitSeconds + "s").toURL();
+  /** Ends the current poll and refuses later ones, since a poll after the sign-off would register the instance again. */
+  synchronized void stopPolling() {
+    hasStopped = true;
+    try {
+      if (polling != null) {
+        polling.close();
+      }
+    } catch (IOException error) {
+      // The poll ends at its timeout.
+    }
   }
 
-  private void authorize(HttpURLConnection connection) throws IOException {
+  /** Sends a DELETE to the last relay that accepted a connection, or else to the fallback. */
+  void signOff(Target fallback, Map<String, String> headers) {
+    var target = connected == null ? fallback : connected;
+    try (var socket = new Socket(Proxy.NO_PROXY)) {
+      exchange(socket, target, request("DELETE", target, headers, Duration.ZERO), Duration.ZERO, CONNECT_TIMEOUT);
+    } catch (IOException | IllegalArgumentException error) {
+      // The instance's record expires.
+    }
+  }
+
+  private synchronized Socket pollingSocket() throws IOException {
+    if (hasStopped) {
+      throw new IOException("closed");
+    }
+    polling = new Socket(Proxy.NO_PROXY);
+    return polling;
+  }
+
+  /** Uses a new connection, so that renewed credentials take effect. The caller closes the socket. */
+  private Response exchange(Socket socket, Target target, byte[] request, Duration wait, Duration limit)
+      throws IOException {
+    var tls = target.isSecure() ? new Tls(variable("CACERT"), variable("CERT"), variable("KEY")).sockets() : null;
+    var address = target.address() == null ? InetAddress.getByName(target.host()) : target.address();
+    var deadline = Deadline.after(limit);
+    socket.connect(new InetSocketAddress(address, target.port()), timeoutMillis(CONNECT_TIMEOUT, deadline));
+    connected = target;
+    socket.setTcpNoDelay(true);
+    socket.setSoTimeout(timeoutMillis(RESPONSE_TIMEOUT, deadline));
+    var channel = tls == null ? socket : secure(socket, target, tls);
+    channel.getOutputStream().write(request);
+    return Response.read(new BufferedInputStream(limitedInput(channel, wait.plus(RESPONSE_TIMEOUT), deadline)));
+  }
+
+  /** Verifies the certificate against the URL's host name, whichever address is in use. */
+  private static Socket secure(Socket socket, Target target, SSLSocketFactory tls) throws IOException {
+    var secure = (SSLSocket) tls.createSocket(socket, target.host(), target.port(), true);
+    var parameters = secure.getSSLParameters();
+    parameters.setEndpointIdentificationAlgorithm("HTTPS");
+    secure.setSSLParameters(parameters);
+    secure.startHandshake();
+    return secure;
+  }
+
+  private static InputStream limitedInput(Socket socket, Duration silence, Deadline deadline) throws IOException {
+    return new FilterInputStream(socket.getInputStream()) {
+      @Override
+      public int read(byte[] buffer, int offset, int length) throws IOException {
+        socket.setSoTimeout(timeoutMillis(silence, deadline));
+        return super.read(buffer, offset, length);
+      }
+    };
+  }
+
+  private static int timeoutMillis(Duration limit, Deadline deadline) throws SocketTimeoutException {
+    int millis = (int) Deadline.shorter(limit, deadline.left()).toMillis();
+    // To a socket, 0 means no limit.
+    if (millis == 0) {
+      throw new SocketTimeoutException("the request timed out");
+    }
+    return millis;
+  }
+
+  private byte[] request(String method, Target target, Map<String, String> given, Duration wait) throws IOException {
+    var headers = new TreeMap<>(given);
+    headers.putAll(identity);
+    headers.putAll(authorization());
+    headers.put("Accept", "application/json");
+    headers.put("Accept-Encoding", "gzip");
+    headers.put("Connection", "close");
+    headers.put("User-Agent", "configsync-java");
+    var text = new StringBuilder(method + " " + target.uri().getRawPath() + "?wait=" + wait.toSeconds() + "s HTTP/1.1\r\n");
+    text.append("Host: " + target.uri().getRawAuthority() + "\r\n");
+    for (var header : headers.entrySet()) {
+      if (header.getValue().chars().anyMatch(character -> character < ' ' && character != '\t')) {
+        throw new IOException(header.getKey() + " has a control character");
+      }
+      text.append(header.getKey() + ": " + header.getValue() + "\r\n");
+    }
+    return text.append("\r\n").toString().getBytes(UTF_8);
+  }
+
+  private Map<String, String> authorization() throws IOException {
     var path = variable("TOKEN_FILE");
     var token = (path.isEmpty() ? variable("TOKEN") : Files.readString(Path.of(path))).replaceAll("[\\s\ufeff]", "");
     var user = variable("USER");
     if (!token.isEmpty()) {
-      connection.setRequestProperty("Authorization", "Bearer " + token);
-    } else if (!user.isEmpty()) {
-      var login = user.contains(":") ? user : user + ":" + variable("PASSWORD");
-      connection.setRequestProperty("Authorization", "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)));
+      return Map.of("Authorization", "Bearer " + token);
     }
+    if (user.isEmpty()) {
+      return Map.of();
+    }
+    var login = user.contains(":") ? user : user + ":" + variable("PASSWORD");
+    return Map.of("Authorization", "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)));
   }
 
   private String variable(String name) {
     return environment.getOrDefault("CONFIGSYNC_" + name, "");
-  }
-
-  private static String hostName() {
-    try {
-      return InetAddress.getLocalHost().getHostName();
-    } catch (UnknownHostException error) {
-      // The message starts with the name that did not resolve.
-      return error.getMessage().split(":", 2)[0];
-    }
   }
 }

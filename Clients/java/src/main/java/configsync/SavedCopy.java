@@ -25,12 +25,36 @@ record SavedCopy(Path path, String prefix) {
 
   /** Replaces the file atomically, with mode 0600. */
   void write(long revision, String body) throws IOException {
+    createIgnoredDirectory(path.getParent());
     var temporary = Files.createTempFile(path.getParent(), null, null);
     try {
       Files.writeString(temporary, revision + " " + prefix + "\n" + body, StandardOpenOption.SYNC);
       Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
     } finally {
       Files.deleteIfExists(temporary);
+    }
+  }
+
+  /** Creates a missing directory with mode 0700. The rename ensures that it never lacks its .gitignore. */
+  private static void createIgnoredDirectory(Path directory) throws IOException {
+    if (Files.exists(directory)) {
+      return;
+    }
+    if (!Files.exists(directory.getParent())) {
+      Files.createDirectories(directory.getParent());
+    }
+    var temporary = Files.createTempDirectory(directory.getParent(), null);
+    var ignore = temporary.resolve(".gitignore");
+    try {
+      Files.writeString(ignore, "*\n");
+      Files.move(temporary, directory, StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException error) {
+      Files.deleteIfExists(ignore);
+      Files.deleteIfExists(temporary);
+      // Another process may have been faster.
+      if (!Files.exists(directory)) {
+        throw error;
+      }
     }
   }
 }

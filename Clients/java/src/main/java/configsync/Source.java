@@ -10,5 +10,8 @@ interface Source {
   /** Delivers versions until {@link #close}. */
   void run() throws InterruptedException;
 
-  void close(boolean failed);
+  /** Returns true if the consumer has rejected the last version. */
+  boolean isRejecting();
+
+  void close(Exit exit);
 }
