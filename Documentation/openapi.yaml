@@ -42,7 +42,10 @@ paths:
         - $ref: "#/components/parameters/If-None-Match"
         - $ref: "#/components/parameters/Configsync-Seen"
         - $ref: "#/components/parameters/Configsync-Revision"
+        - $ref: "#/components/parameters/Prefer"
         - $ref: "#/components/parameters/Configsync-Instance"
+        - $ref: "#/components/parameters/Configsync-Job"
+        - $ref: "#/components/parameters/Configsync-Program"
         - $ref: "#/components/parameters/Configsync-Parent"
         - $ref: "#/components/parameters/Configsync-Labels"
         - $ref: "#/components/parameters/Configsync-Using"
@@ -69,13 +72,13 @@ paths:
       summary: Deregister an instance that is shutting down. No key is deleted.
       description: |
         Otherwise the instance is listed until the relay's `--record-ttl` expires, and a canary counts as crashed. Send
-        the same headers as in a poll, so that a last rejection is reported.
+        the same headers as in a poll, so that a last rejection is reported. `Configsync-Instance` or `Configsync-Job` is required.
       parameters:
-        - name: Configsync-Instance
-          in: header
-          required: true
-          schema: {$ref: "#/components/schemas/Instance"}
+        - $ref: "#/components/parameters/Configsync-Instance"
+        - $ref: "#/components/parameters/Configsync-Job"
+        - $ref: "#/components/parameters/Configsync-Program"
         - $ref: "#/components/parameters/Configsync-Exit"
+        - $ref: "#/components/parameters/Configsync-Outcome"
         - $ref: "#/components/parameters/If-None-Match"
         - $ref: "#/components/parameters/Configsync-Seen"
         - $ref: "#/components/parameters/Configsync-Parent"
@@ -183,6 +186,33 @@ components:
       description: With `failure`, a canary counts as crashed. Any other value, or none, means a clean exit.
       schema: {type: string}
       example: failure
+    Configsync-Outcome:
+      name: Configsync-Outcome
+      in: header
+      description: |
+        How the process has ended, as far as the client has seen. `error` also counts against live keys. `clean` on live keys
+        clears the program's failures from before this process started, and `unknown` does neither. With any of them, the
+        sign-off of `NAME:PID` whose `Configsync-Parent` is its own PID also covers the other `NAME:*` with that parent.
+      schema: {type: string, enum: [clean, error, unknown]}
+    Prefer:
+      name: Prefer
+      in: header
+      description: With `commit`, the response has `Configsync-Commit` if the relay knows the commit.
+      schema: {type: string}
+      example: commit
+    Configsync-Job:
+      name: Configsync-Job
+      in: header
+      description: |
+        The name of a job, which sends this instead of `Configsync-Instance`. It gets only live keys, is never a canary, and
+        doesn't count for `wait`, but its prefix has had a consumer.
+      schema: {$ref: "#/components/schemas/Instance"}
+    Configsync-Program:
+      name: Configsync-Program
+      in: header
+      description: The name of the instance's program. A rollout selects a canary for each program of a prefix.
+      schema: {type: string, pattern: '^[A-Za-z0-9._-]{1,63}$'}
+      example: worker
     Configsync-Instance:
       name: Configsync-Instance
       in: header
@@ -238,6 +268,11 @@ components:
     Configsync-Candidate:
       description: The commit of a rollout's candidate, which may be withdrawn. Absent if the version is live.
       schema: {type: string}
+    Configsync-Commit:
+      description: |
+        The full ID of the version's commit, in response to `Prefer: commit`. Absent while it is unknown, or if the relay's user
+        may not read `/.configsync/sources/`. A later 304 may add it.
+      schema: {type: string}
     Configsync-Types:
       description: Present if the JSON types are guessed, because the relay's user may not read the type marks.
       schema: {type: string, const: guessed}
@@ -254,6 +289,7 @@ components:
         ETag: {$ref: "#/components/headers/ETag"}
         Configsync-Revision: {$ref: "#/components/headers/Configsync-Revision"}
         Configsync-Candidate: {$ref: "#/components/headers/Configsync-Candidate"}
+        Configsync-Commit: {$ref: "#/components/headers/Configsync-Commit"}
         Configsync-Types: {$ref: "#/components/headers/Configsync-Types"}
         Content-Encoding: {$ref: "#/components/headers/Content-Encoding"}
         Configsync-Stale: {$ref: "#/components/headers/Configsync-Stale"}
@@ -275,6 +311,7 @@ components:
         ETag: {$ref: "#/components/headers/ETag"}
         Configsync-Revision: {$ref: "#/components/headers/Configsync-Revision"}
         Configsync-Candidate: {$ref: "#/components/headers/Configsync-Candidate"}
+        Configsync-Commit: {$ref: "#/components/headers/Configsync-Commit"}
         Configsync-Stale: {$ref: "#/components/headers/Configsync-Stale"}
         Cache-Control: {$ref: "#/components/headers/Cache-Control"}
     BadRequest:
