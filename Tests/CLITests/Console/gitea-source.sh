@@ -28,14 +28,18 @@ set_rules() { # none | owners | signatures | both
   commit
 }
 
-# Pushes the first commit, and starts a member with a reconciler and a console.
-follow_provider() {
+# Pushes the first commit, and starts a member with a reconciler and a console. Each poll costs a TLS handshake in Git and a
+# process in Gitea, so a long scenario passes `on-demand`: the reconciler then polls only when a check waits for a commit.
+follow_provider() { # [on-demand]
+  local interval=1s
+  polling=${1:-}
+  [ -z "$polling" ] || interval=24h
   echo 'replicas: 1' >prod.yaml && commit && git push -qu origin main
   cat >"$work/sources.yaml" <<END
 apiVersion: configsync/v1
 signers: {ssh: "$work/signers"}
 sources:
-  - {name: acme, url: "$gitea/ada/config.git", interval: 1s, credentials: {passwordFile: "$work/token", caFile: "$gitea_ca"}}
+  - {name: acme, url: "$gitea/ada/config.git", interval: $interval, credentials: {passwordFile: "$work/token", caFile: "$gitea_ca"}}
 pullRequests: [{source: acme, forge: gitea, tokenFile: "$work/token", caFile: "$gitea_ca"}]
 END
   serve_plain --source-config "$work/sources.yaml" --listen-console "$CONSOLE"
@@ -57,13 +61,19 @@ press() { gitea_merge ada ada/config "$number" "$1" && git pull -q --ff-only; } 
 # shellcheck disable=SC2016  # The backticks are Markdown.
 follow_description() { sed -n '/^```sh/,/^```/{/^```/!p}' <<<"$description" | bash -e >/dev/null 2>&1; }
 
-goes_live() { eventually answers "commits/$(git rev-parse HEAD)" .commit.result applied; }
+head_is() { # RESULT
+  # `sync` exits with 1 after a refusal.
+  [ -z "$polling" ] || configsync sync || true
+  answers "commits/$(git rev-parse HEAD)" .commit.result "$1"
+}
+
+goes_live() { eventually head_is applied; }
 
 # Waits for the refusal of the branch's tip, and sets $trailer to the approval that its first error suggests.
 is_refused() {
   local tip
   tip=$(git rev-parse HEAD)
-  eventually answers "commits/$tip" .commit.result refused
+  eventually head_is refused
   trailer=$(ask "commits/$tip" | grep -oE 'Configsync-Approve: [0-9a-f]{40}' | sed -n 1p)
 }
 
