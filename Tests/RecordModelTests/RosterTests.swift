@@ -54,6 +54,28 @@ struct RosterTests {
     #expect(tag("python -m app") != tag("python -m app").asJob)
   }
 
+  @Test(arguments: ["web", "worker", "a"])
+  func aDeclaredNameSplitsATagAndMergesNone(name: String) {
+    let tags: [ProgramTag] = (0...255).map(ProgramTag.init(rawValue:))
+    #expect(Set(tags.map { $0.declared(as: name) }).count == tags.count)
+    #expect(tags[7].declared(as: name) != tags[7] && tags[7].declared(as: nil) == tags[7])
+  }
+
+  @Test mutating func aRelayNotesEachDayThatAProgramRunsEvenIfItIsNotSampled() throws {
+    for id: Int64 in 1...40 {
+      var record: ConsumerRecord = Self.record("host:\(id)")
+      if id == 40 { record.program = nil }
+      report(record, as: id)
+    }
+    let summary: ConsumerReport = table.summary(
+      by: RelayRecord(name: "zone", prefixes: ["/"], labels: [:])
+    ) { _ in .few }
+    let runs: [Int] = [0, 86_399, 86_400].map { time in
+      feed.changes(for: summary, now: (time: time, revision: 1)).values.count { $0?.state == .ran }
+    }
+    #expect(runs == [2, 0, 2])
+  }
+
   @Test mutating func aRelayMissesEachOfAHostsProcesses() throws {
     for id: Int64 in 1...3 { report(Self.record("host:\(id)"), as: id) }
     #expect(try roster().silent.isEmpty)

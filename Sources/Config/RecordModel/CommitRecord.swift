@@ -76,6 +76,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   public var lineage: LineageRecord?
   /// The way in which the commit came through the rollout gate; nil if it was not staged.
   package var rollout: RolloutOutcome?
+  /// The patterns of the prefixes whose later changes are staged; nil if there are none, and in records of 0.13.0.
+  package var staged: [String]?
   /// Set if the keys are not those of `facts` alone, or if the source's head has not moved, as for a rollback
   /// that went first. Such a record is called an amendment.
   package var files: LiveFiles?
@@ -176,7 +178,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     case appliedAt, prefix, signer, freezeOverride, branch, counts, earlier, credits, access,
       secrets, changes, lineage, rollout, directory, provenance, delegated, baseRevision, files,
       undoes, includes, replayEnd, gapEnd, cluster, holdsConsumers, sourceDirectory, declaredPrefix,
-      unmatched, released, changesScope
+      unmatched, released, changesScope, staged
   }
 
   public init(from decoder: any Decoder) throws {
@@ -195,6 +197,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     unmatched = try container.decodeIfPresent([String].self, forKey: .unmatched) ?? []
     released = try container.decodeIfPresent([String].self, forKey: .released) ?? []
     changesScope = try container.decodeIfPresent(Bool.self, forKey: .changesScope)
+    staged = try container.decodeIfPresent([String].self, forKey: .staged)
     rollout = try container.decodeIfPresent(RolloutOutcome.self, forKey: .rollout)
     provenance = try container.decodeIfPresent(ProvenanceRecord.self, forKey: .provenance)
     counts = try container.decode(Counts.self, forKey: .counts)
@@ -231,6 +234,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     if !unmatched.isEmpty { try container.encode(unmatched, forKey: .unmatched) }
     if !released.isEmpty { try container.encode(released, forKey: .released) }
     try container.encodeIfPresent(changesScope, forKey: .changesScope)
+    try container.encodeIfPresent(staged, forKey: .staged)
     try container.encodeIfPresent(rollout, forKey: .rollout)
     try container.encodeIfPresent(provenance, forKey: .provenance)
     try container.encode(counts, forKey: .counts)

@@ -18,6 +18,9 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
     }
   }
 
+  /// The way in which a library has seen its process end.
+  package enum Outcome: String, Sendable, Codable { case clean, error, unknown }
+
   public var instance: String
   public var prefix: String
   /// The prefix without its final slash, if the instance also follows the key of that name; nil otherwise.
@@ -35,10 +38,21 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
   public var hasEnded: Bool?
   /// The expiry of the instance's client certificate, in the format of RFC 3339; nil if it has none.
   public var certificateExpiry: String?
-  /// Nil unless the instance runs under `exec`.
+  /// Nil for a server that neither runs under `exec` nor has a declared name.
   package var program: ProgramTag?
-  /// True for `exec --once`, which has a record only while it tries a candidate, and at its exit.
+  package var programName: String?
+  /// True for a declared job, which has a record only at its start, while it tries a candidate, and at its exit.
   package var isJob: Bool?
+  /// True for a library, and for any other HTTP client.
+  package var isLibrary: Bool?
+  /// Set in the last record of a library instance that has signed off.
+  package var outcome: Outcome?
+  /// True for `exec` in a terminal's foreground, unless a flag has declared its program or instance.
+  package var isInTerminal: Bool?
+  /// See `Visitors`. Readers set it, whatever is stored.
+  package var isVisitor: Bool?
+  /// For a sink: the pods that keep crashing, although its keys are accepted.
+  package var crashingPods: String?
   /// True once the instance has got a stop signal.
   package var isStopping: Bool?
   /// True if the instance has ended without ever having accepted keys.
@@ -63,6 +77,9 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
   /// The reason why the pending revision makes no progress; nil if the instance knows of none.
   package var obstacle: String? { rejected == nil && pending != nil ? reason : nil }
 
+  /// False for a visitor and for an instance that was told to stop. Neither counts for `wait`, health or rollouts.
+  package var counts: Bool { isVisitor != true && isStopping != true }
+
   /// Returns true if the instance follows a key.
   package func follows(key other: [UInt8]) -> Bool {
     other.starts(with: prefix.utf8) || key?.utf8.elementsEqual(other) == true
@@ -85,23 +102,39 @@ extension ConsumerRecord {
     -> [ConsumerRecord]
   {
     var newer: Set<[String]> = []
-    let records: [ConsumerRecord] = items.flatMap {
+    var records: [ConsumerRecord] = items.flatMap {
       identified(key: $0.key, value: $0.value, lease: $0.lease)
     }
     .map(\.record).filter { $0.isJob != true }
+    if records.contains(where: { $0.isInTerminal == true }) {
+      let visitors = Visitors(
+        among: records, entries: items.compactMap { RecentInstance(key: $0.key, value: $0.value) })
+      for index in records.indices where visitors.contains(records[index]) {
+        records[index].isVisitor = true
+      }
+    }
     func isNewcomer(_ record: ConsumerRecord) -> Bool {
       guard record.hasNeverRun == true, record.program != nil else { return false }
       let runs: [String] = [.ran, .completed].map {
         RecentInstance.key(of: $0, program: record.program, under: record.prefix)
       }
       return records.contains {
-        $0.prefix == record.prefix && $0.isHealthy && $0.program != record.program
+        $0.prefix == record.prefix && $0.isHealthy && $0.counts && $0.program != record.program
       }
         && !items.contains { item in runs.contains { item.key.elementsEqual($0.utf8) } }
     }
     return records.filter { !isNewcomer($0) }
       // The rejection of an instance that has ended counts until the instance is there again.
       .filter { newer.insert([$0.prefix, $0.instance]).inserted || $0.hasEnded != true }
+      .sorted { ($0.prefix, $0.instance) < ($1.prefix, $1.instance) }
+  }
+
+  /// Returns the running jobs that have started on a candidate, by prefix and instance.
+  package static func jobsOnCandidates(in items: [(key: [UInt8], value: [UInt8], lease: Int64)])
+    -> [ConsumerRecord]
+  {
+    items.flatMap { identified(key: $0.key, value: $0.value, lease: $0.lease) }.map(\.record)
+      .filter { $0.isJob == true && $0.candidate != nil && $0.farewell == nil }
       .sorted { ($0.prefix, $0.instance) < ($1.prefix, $1.instance) }
   }
 
@@ -114,6 +147,10 @@ extension ConsumerRecord {
       key.elementsEqual(ReservedKeys.consumer(of: record.prefix, lease: lease).utf8)
     else { return [] }
     record.commits = nil
-    return record.expanded(lease: lease)
+    return record.expanded(lease: lease).map { id, record in
+      var own: ConsumerRecord = record
+      own.isVisitor = nil
+      return (id, own)
+    }
   }
 }

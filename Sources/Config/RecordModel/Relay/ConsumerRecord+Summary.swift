@@ -28,7 +28,7 @@ extension ConsumerRecord {
       if merged.count <= SummaryLimits.groups { break }
     }
     groups = merged
-    describeWorst(of: merged.map(\.state))
+    describeWorst(of: merged.map(\.state).filter { $0.isJob != true })
   }
 
   /// The record as groups: those of a summary, or one for the instance itself.
@@ -80,6 +80,7 @@ extension ConsumerRecord {
     var state: ConsumerRecord = self
     state.instance = ""
     state.groups = nil
+    state.outcome = nil
     state.accepted?.otherKeys = []
     state.rejected?.otherKeys = []
     state.canary?.name = ""

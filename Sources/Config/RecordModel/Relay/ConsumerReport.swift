@@ -11,7 +11,7 @@ package struct ConsumerReport: Hashable, Sendable, Codable {
   package struct Departure: Hashable, Sendable, Codable {
     package let id: Int64
     package let farewell: ReportTable.Farewell
-    /// The last records of a program that has ended by itself. It may have been in no summary.
+    /// The last records of a program that has ended by itself, or has signed off. It may have been in no summary.
     package var records: [ConsumerRecord]?
   }
 
@@ -46,7 +46,14 @@ package struct ConsumerReport: Hashable, Sendable, Codable {
     func states(in report: ConsumerReport) -> [RelayRecord.Presence?] {
       report.relays.filter { $0.lagSeconds == 0 && $0.presence != nil }.map(\.presence)
     }
-    return markers != other.markers || states(in: self) != states(in: other)
+    // A process that starts and ends between two summaries changes no record.
+    let known: Set<Int64> = Set(other.departures?.map(\.id) ?? [])
+    let hasNewEnd: Bool =
+      departures?.contains {
+        [.crash, .completion].contains($0.farewell) && !known.contains($0.id)
+      }
+      ?? false
+    return hasNewEnd || markers != other.markers || states(in: self) != states(in: other)
       || outline(of: self) != outline(of: other)
   }
 }

@@ -89,7 +89,9 @@ package struct ReportTable: Sendable {
     }
     entries[reporter]?.report = ConsumerReport()
     entries[reporter]?.report.departures = entry.report.departures
-    let hasEnded: Bool = [.crash, .completion].contains(farewell) && entry.report.relays.isEmpty
+    let hasEnded: Bool =
+      ([.crash, .completion].contains(farewell) || entry.report.records.first?.outcome != nil)
+      && entry.report.relays.isEmpty
     entries[reporter]?.departure =
       entry.departure
       ?? .init(id: reporter.id, farewell: farewell, records: hasEnded ? entry.report.records : nil)
@@ -100,6 +102,11 @@ package struct ReportTable: Sendable {
     }
     entries[reporter]?.sequence = .max
     version += 1
+  }
+
+  /// Accepts reports again from a reporter that was removed on another's word.
+  package mutating func readmit(_ reporter: Reporter) {
+    if entries[reporter]?.departure != nil { entries[reporter] = nil }
   }
 
   package mutating func expire(at now: Duration) {
@@ -219,6 +226,10 @@ package struct ReportTable: Sendable {
     if markers[prefix]?.attempt == marker.attempt {
       markers[prefix]?.canaries? += marker.canaries ?? []
       markers[prefix]?.crashed? += marker.crashed ?? []
+      if let crashes: [TrialMarker.Crash] = marker.crashes {
+        let earlier: [TrialMarker.Crash] = markers[prefix]?.crashes ?? []
+        markers[prefix]?.crashes = earlier + crashes
+      }
     } else if markers[prefix]?.attempt ?? .min < marker.attempt {
       markers[prefix] = marker
     }
@@ -232,6 +243,9 @@ package struct ReportTable: Sendable {
       || lost[ExactText(marker.prefix)]?.attempt != marker.attempt
     {
       if farewell == .crash { marker.crashed = marker.canaries?.map(\.id) }
+      if farewell == .crash, report.relays.isEmpty, let record = report.records.first {
+        marker.crashes = [TrialMarker.Crash(id: reporter.id, of: record)]
+      }
       ReportTable.add(marker, to: &lost)
     }
   }

@@ -8,6 +8,8 @@ package struct CanaryProfile: Hashable, Sendable, Codable {
   package var leaseSeconds: Int
   /// Nil for a consumer of 1a9946b, which only a threshold can select.
   package var readsLists: Bool? = true
+  /// See `ConsumerRecord.isInTerminal`.
+  package var isInTerminal: Bool?
 
   package init(name: String, draw: Draw, labels: [String: String], leaseSeconds: Int) {
     self.name = name
@@ -64,6 +66,29 @@ package struct CandidateReport: Hashable, Sendable, Codable {
 ///
 /// It has no lease, so a marker without its consumer record shows that the canary is lost.
 package struct TrialMarker: Hashable, Sendable, Codable {
+  /// The facts about a crashed canary by which its roster decides whether the crash counts.
+  package struct Crash: Hashable, Sendable, Codable {
+    package var id: Int64
+    package var program: ProgramTag?
+    package var programName: String?
+    package var outcome: ConsumerRecord.Outcome?
+
+    package init(id: Int64, of record: ConsumerRecord) {
+      self.id = id
+      program = record.program
+      programName = record.programName
+      outcome = record.outcome
+    }
+  }
+
+  /// A canary that has outlived its record.
+  package struct Loss: Sendable {
+    package let name: String
+    package let hasCrashed: Bool
+    /// Nil for a silent canary, and in a marker that a relay of 0.13.0 has written.
+    package let crash: Crash?
+  }
+
   /// The end of a marker's key. The rest is the key of the consumer record.
   package static let suffix: String = ".trial"
 
@@ -76,7 +101,8 @@ package struct TrialMarker: Hashable, Sendable, Codable {
   package var canaries: [ConsumerGroup.Member]?
   /// The canaries that have reported a crash; nil if the writer can't tell a crash from silence.
   package var crashed: [Int64]? = []
-  /// The program that has crashed, in the marker of a single instance.
+  package var crashes: [Crash]?
+  /// The program that has crashed, in the marker of a single instance. 0.13.0 knows this instead of `crashes`.
   package var program: ProgramTag?
 
   package init(instance: String, prefix: String, of selection: Selection) {
@@ -97,10 +123,18 @@ package struct TrialMarker: Hashable, Sendable, Codable {
   }
 
   /// Returns the same canaries, each with whether it is known to have crashed.
-  package func losses(hasRecord: Bool, running: Set<Int64>?) -> [(name: String, hasCrashed: Bool)] {
-    guard let canaries else { return hasRecord ? [] : [(instance, crashed?.isEmpty != true)] }
-    return canaries.filter { running?.contains($0.id) == false }.map {
-      ($0.instance, crashed?.contains($0.id) ?? true)
+  package func losses(hasRecord: Bool, running: Set<Int64>?) -> [Loss] {
+    guard let canaries else {
+      var record = ConsumerRecord(instance: instance, prefix: prefix)
+      record.program = program
+      let crash: Crash? = crashes?.first ?? program.map { _ in Crash(id: 0, of: record) }
+      return hasRecord
+        ? [] : [Loss(name: instance, hasCrashed: crashed?.isEmpty != true, crash: crash)]
+    }
+    return canaries.filter { running?.contains($0.id) == false }.map { canary in
+      Loss(
+        name: canary.instance, hasCrashed: crashed?.contains(canary.id) ?? true,
+        crash: crashes?.first { $0.id == canary.id })
     }
   }
 }

@@ -12,6 +12,8 @@ package struct CheckRequest: Hashable, Sendable {
   /// Instances from before the rollout, and the healthy time of the step so far; nil if any sample counts.
   package var former: [String] = []
   package var stepSeconds: Double?
+  /// True if the check names no programs, so that it covers every canary.
+  package var coversAllPrograms: Bool = false
 
   package init(name: String, folder: String, canaries: [String], baseline: [String]) {
     self.name = name
@@ -64,6 +66,8 @@ package struct RolloutCheck: Sendable {
   package var delay: Duration
   /// Time between two readings.
   package var interval: Duration
+  /// The declared programs whose instances are its canaries and its baseline; nil for all instances.
+  package var programs: [String]?
   /// Takes a reading. A failure is a reading whose result is `unknown`.
   package var evaluate: @Sendable (CheckRequest) async -> CheckReading
 

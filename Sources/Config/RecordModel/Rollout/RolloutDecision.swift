@@ -70,6 +70,8 @@ package struct RolloutOutcome: Hashable, Sendable, Codable {
   package var replacesRejected: Bool?
   /// The folders that passed without a canary; nil if there are none.
   package var untried: [String]?
+  /// The programs of the other folders that passed without a canary; nil if there are none.
+  package var untriedPrograms: [RolloutRecord.Program]?
 
   package init(folders: [String], before: CommitID, result: Result) {
     self.folders = folders

@@ -66,7 +66,7 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
     package var lost: Int = 0
     /// The canaries that this step added and that run the candidate, longest first. Only a few are listed.
     package var canaries: [Canary]?
-    /// The programs that have had a canary in this step, and so need proof. Nil stands for consumers other than `exec`.
+    /// The programs that have had a canary in this step, and so need proof. Nil stands for undeclared consumers other than `exec`.
     package var programs: [ProgramTag?]?
     /// The canary that has run the candidate for this step's whole bake; nil until one has.
     package var provenBy: String?
@@ -77,10 +77,27 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
     package var excusedExits: Int?
     /// See `SetbackTally`; nil if there were none.
     package var setbacks: Setbacks?
+    /// The first few instances that are left out as visitors; nil if there are none.
+    package var visitors: [String]?
 
     package init(prefix: String, commit: CommitID) {
       self.prefix = prefix
       self.commit = commit
+    }
+  }
+
+  /// A program that has recently followed a staged prefix.
+  package struct Program: Hashable, Sendable, Codable {
+    /// The staged prefix.
+    package var folder: String
+    package var tag: ProgramTag?
+    /// Its declared name, or else that of its last instance.
+    package var name: String
+
+    package init(folder: String, tag: ProgramTag?, name: String) {
+      self.folder = folder
+      self.tag = tag
+      self.name = name
     }
   }
 
@@ -177,6 +194,8 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
   package var baselines: [String: [String]]?
   /// The staged folders that no canary has tried so far, sorted; nil if there are none.
   package var untried: [String]?
+  /// The programs of the last seven days that have had no canary so far; nil if there are none.
+  package var untriedPrograms: [Program]?
   /// The `ChangesRecord.clearSecrets` of all commits of the batch: empty if the store encrypts every
   /// secret of the candidate. If it is nil, readers treat each of the candidate's values as a secret.
   package var clearSecrets: [String]?

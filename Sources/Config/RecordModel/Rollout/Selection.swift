@@ -76,6 +76,8 @@ package struct Selection: Hashable, Sendable, Codable {
   /// A number that canaries repeat in their reports, which proves that they were alive after it was written;
   /// nil before the first call. A record alone does not prove that: a new leader extends every lease.
   package var rollCall: Int?
+  /// True if instances in a terminal are visitors of the prefix, whatever their draws.
+  package var skipsTerminals: Bool?
 
   package init(
     source: String, attempt: Int64, commit: CommitID, step: Int, entries: [Entry], ttlSeconds: Int
@@ -90,6 +92,10 @@ package struct Selection: Hashable, Sendable, Codable {
 
   /// Returns true if the instance is a canary.
   package func selects(_ instance: CanaryProfile) -> Bool {
-    entries.contains { $0.selects(instance) }
+    !skips(instance) && entries.contains { $0.selects(instance) }
+  }
+
+  package func skips(_ instance: CanaryProfile) -> Bool {
+    skipsTerminals == true && instance.isInTerminal == true
   }
 }

@@ -19,6 +19,21 @@ package struct ProgramTag: RawRepresentable, Hashable, Sendable, Codable {
     rawValue = text.byteHash
   }
 
+  /// Creates the tag of a library instance or of `render`, whose command line says nothing about its program.
+  ///
+  /// - Returns: nil for a server without a declared name.
+  package init?(declared name: String?, isJob: Bool) {
+    guard name != nil || isJob else { return nil }
+    let server = ProgramTag(rawValue: (name ?? "").byteHash)
+    self = isJob ? server.asJob : server
+  }
+
+  /// Returns the tag of the same words under a declared name. Commands with different tags keep different ones, since a
+  /// pod's migration inherits the name of its server.
+  package func declared(as name: String?) -> ProgramTag {
+    ProgramTag(rawValue: rawValue ^ (name?.byteHash ?? 0))
+  }
+
   /// The tag of the same words under `--once`, so that a migration is never taken for its server.
   package var asJob: ProgramTag { ProgramTag(rawValue: ~rawValue) }
 }

@@ -19,6 +19,10 @@ package struct RecentInstance: Hashable, Sendable, Codable {
     case completed
     /// The same with the candidate of `attempt`.
     case tried
+    /// A library instance has signed off cleanly on the live keys. That deletes its program's `streak`.
+    case closed
+    /// A library instance has failed, so the key's creation dates the first failure since the last `closed`.
+    case streak
   }
 
   /// The start of a process, as the writer of its entries knows it. The time is in seconds since 1970.
@@ -26,14 +30,18 @@ package struct RecentInstance: Hashable, Sendable, Codable {
 
   /// The lease of `running` and `failed` entries. The others have none.
   package static let lifetimeSeconds: Int64 = 3_600
+  /// The interval at which a running program's `ran` entry is written again.
+  package static let renewalSeconds: Int64 = 86_400
   private static let directory: String = "@recent/"
 
   package let name: String
   package let prefix: String
   package let program: ProgramTag?
+  package let programName: String?
   /// True if a consumer of 0.12.0 has removed the process ID from `name`.
   let isHostName: Bool?
   package let isJob: Bool?
+  package let isInTerminal: Bool?
   package private(set) var state: State = .running
   /// The times of the start and of this write, in seconds since 1970 on the writer's clock.
   let since: Int64
@@ -43,23 +51,35 @@ package struct RecentInstance: Hashable, Sendable, Codable {
   package let attempt: Int64?
   /// True for a sink. Its entry has its own key and no lease.
   package var isPermanent: Bool?
-  /// For `failed`: the keys that the program had, and the revision of the store at its start.
+  /// For an end on the live keys: the keys that the program had, and the revision of the store at its start.
   private(set) var position: ConsumerRecord.Position?
   private(set) var startRevision: Int64?
-  /// For `rejected`: the candidate's commit, and true if the instance ran well on the live keys afterwards.
+  /// For `rejected` and `tried`: the candidate's commit.
   package private(set) var commit: CommitID?
+  /// For `rejected`: true if the instance ran well on the live keys afterwards.
   package private(set) var hasRecovered: Bool?
 
   package init(of record: ConsumerRecord, since: Int64, now: Int64) {
     name = record.instance
     prefix = record.prefix
     program = record.program
+    programName = record.programName
+    isInTerminal = record.isInTerminal
     isHostName = nil
     isJob = record.isJob
     self.since = since
     seen = now
     relay = record.relay
     attempt = record.candidate?.attempt
+  }
+
+  /// Reads an entry; nil for any other key. A service may write under its own prefix, so an entry for another one
+  /// does not count.
+  init?(key: [UInt8], value: [UInt8]) {
+    guard Self.isKey(key), let entry: RecentInstance = try? ReservedKeys.decode(from: value),
+      entry.isStored(at: key)
+    else { return nil }
+    self = entry
   }
 
   /// Returns the entries that a record stands for; none if its process has never had keys.
@@ -73,10 +93,8 @@ package struct RecentInstance: Hashable, Sendable, Codable {
     let isRejected: Bool = record.candidate?.verdict == .rejected
     switch record.farewell ?? farewell {
     case nil:
-      var ran: RecentInstance = entry
-      ran.state = .ran
       return (record.isJob == true ? [] : [entry])
-        + (record.program != nil && record.accepted != nil && record.candidate == nil ? [ran] : [])
+        + (record.accepted != nil && record.candidate == nil ? [entry.in(.ran)] : [])
     case .silence, .handover: return []
     case .crash where record.candidate != nil, .exit where isRejected, .completion where isRejected:
       entry.state = .rejected
@@ -86,11 +104,39 @@ package struct RecentInstance: Hashable, Sendable, Codable {
       entry.state = .failed
       entry.position = record.rejected ?? record.accepted
       entry.startRevision = start.revision
-    case .completion: entry.state = record.candidate == nil ? .completed : .tried
-    case .exit: entry.state = .left
+      if record.isLibrary == true { return [entry, entry.in(.streak)] }
+    case .completion:
+      entry.state = record.candidate == nil ? .completed : .tried
+      entry.position = record.accepted
+      entry.commit = record.candidate?.commit
+    case .exit:
+      entry.state = .left
+      if record.outcome == .clean, record.candidate == nil, record.isHealthy {
+        var closed: RecentInstance = entry.in(.closed)
+        closed.startRevision = start.revision
+        return [entry, closed]
+      }
     }
     return [entry]
   }
+
+  private func `in`(_ other: State) -> RecentInstance {
+    var entry: RecentInstance = self
+    entry.state = other
+    return entry
+  }
+
+  /// The keys that the write of this entry deletes, apart from the instance's slot. Only failures in a row make keys suspect.
+  package var clearedKeys: [String] {
+    switch state {
+    case .completed: [failureKey]
+    case .closed: [self.in(.streak).key]
+    default: []
+    }
+  }
+
+  /// The declared name of the program, or else the name of this instance of it.
+  package var label: String { programName ?? name }
 
   /// Instances with the same slot overwrite each other's entries, so a large fleet is only sampled.
   package var slotKey: String {
@@ -99,21 +145,21 @@ package struct RecentInstance: Hashable, Sendable, Codable {
   }
 
   package var key: String {
-    state == .running
-      ? slotKey : Self.key(of: state, program: state == .left ? nil : program, under: prefix)
+    guard state != .running else { return slotKey }
+    // A person's command must not overwrite or clear what its service has written.
+    return Self.key(of: state, program: state == .left ? nil : program, under: prefix)
+      + (isInTerminal == true ? "-terminal" : "")
   }
 
-  /// The key of the program's last failure. It is deleted when the program finishes a run or takes new keys, since only
-  /// failures in a row make keys suspect.
-  package var failureKey: String { Self.key(of: .failed, program: program, under: prefix) }
+  /// The key of the program's last failure. It is deleted when the program finishes a run or takes new keys.
+  package var failureKey: String { self.in(.failed).key }
 
   static func key(of state: State, program: ProgramTag?, under prefix: String) -> String {
     ReservedKeys.consumers(of: prefix) + directory + state.rawValue
       + (program.map { "-\($0.rawValue)" } ?? "")
   }
 
-  /// A service may write into its own folder, so an entry for another prefix does not count.
-  func isStored(at key: [UInt8]) -> Bool {
+  private func isStored(at key: [UInt8]) -> Bool {
     let start: String.UTF8View = (ReservedKeys.consumers(of: prefix) + Self.directory).utf8
     return key.starts(with: start) && !key.dropFirst(start.count).contains(UInt8(ascii: "/"))
   }

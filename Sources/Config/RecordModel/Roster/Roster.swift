@@ -3,33 +3,23 @@ import ConfigModel
 /// The facts about a prefix's instances that outlast their records, for `status`, `wait` and rollouts alike.
 package struct Roster: Sendable {
   package typealias Item = (key: [UInt8], value: [UInt8], createRevision: Int64, modRevision: Int64)
-  private typealias Entry = (instance: RecentInstance, item: Item)
+  typealias Entry = (instance: RecentInstance, item: Item)
 
-  /// The latest failure of a program on the live keys.
-  package struct Failure: Sendable {
-    package let instance: RecentInstance
-    /// The revision at which it was written.
-    package let revision: Int64
-    /// True if the process had started after an earlier failure of its program.
-    package let isRepeated: Bool
-    /// True if the program is a server that has run with earlier keys, and the prefix has no instance left.
-    package fileprivate(set) var isOutage: Bool = false
-    /// The record of a consumer with the same keys. Readers add its `commits`.
-    package var record: ConsumerRecord
-  }
-
-  /// A program has lasted once it has run since its failure for twice as long as before it, and at least for this time.
-  private static let lastingSeconds: Int64 = 60
+  /// The time for which a program that has run is expected to run again.
+  private static let recentSeconds: Int64 = 7 * 86_400
 
   package let prefix: String
   /// The instances that have stopped reporting without a farewell, sorted by name. They may be dead or cut off.
   package let silent: [RecentInstance]
+  /// The names of the running and silent visitors, sorted. No other fact includes them.
+  package let visitors: [String]
   /// The failures after which the program has not finished a run, sorted by instance. Readers remove those on earlier keys.
   package var failures: [Failure] = []
   /// True if a relay counts instances without naming them, so that `silent` has none of any relay.
   package let isSampled: Bool
-  private let entries: [Entry]
-  private let running: [ConsumerRecord]
+  let entries: [Entry]
+  /// The records of the instances that count.
+  package let running: [ConsumerRecord]
 
   /// Returns the rosters among the keys of the consumers' folder, sorted by prefix.
   ///
@@ -38,48 +28,36 @@ package struct Roster: Sendable {
     -> [Roster]
   {
     let entries: [Entry] = items.compactMap { item in
-      guard RecentInstance.isKey(item.key),
-        let found: RecentInstance = try? ReservedKeys.decode(from: item.value),
-        found.isStored(at: item.key)
-      else { return nil }
-      return (found, item)
+      RecentInstance(key: item.key, value: item.value).map { ($0, item) }
     }
     guard !entries.isEmpty else { return [] }
-    let running: [String: [ConsumerRecord]] = Dictionary(
+    let records: [String: [ConsumerRecord]] = Dictionary(
       grouping: consumers.lazy.filter { $0.hasEnded != true && $0.isJob != true }, by: \.prefix)
     return Dictionary(grouping: entries, by: \.instance.prefix).sorted { $0.key < $1.key }.map {
       Roster(
         of: $0, entries: $1.sorted { $0.instance.name < $1.instance.name },
-        running: running[$0] ?? [])
+        records: records[$0] ?? [])
     }
   }
 
-  private init(of prefix: String, entries: [Entry], running: [ConsumerRecord]) {
+  private init(of prefix: String, entries all: [Entry], records: [ConsumerRecord]) {
+    let guests = Visitors(among: records, entries: all.map(\.instance))
     self.prefix = prefix
-    self.entries = entries
-    self.running = running
-    let names = Set(running.lazy.map(\.instance))
-    let hasUnnamed: Bool = running.contains { $0.instances != nil }
+    entries = all.filter { !guests.contains($0.instance) }
+    running = records.filter { !guests.contains($0) && $0.isStopping != true }
+    visitors = Set(
+      records.filter(guests.contains).map(\.instance)
+        + all.map(\.instance).filter { $0.state == .running && guests.contains($0) }.map(\.name)
+    ).sorted()
+    let names = Set(records.lazy.filter { !guests.contains($0) }.map(\.instance))
+    let hasUnnamed: Bool = records.contains { $0.instances != nil }
     isSampled = hasUnnamed
     silent = entries.map(\.instance).filter { entry in
       entry.state == .running && !names.contains(entry.name) && !(hasUnnamed && entry.relay != nil)
         && !(entry.isHostName == true
-          && running.contains { $0.stableName == entry.name && $0.program == entry.program })
+          && records.contains { $0.stableName == entry.name && $0.program == entry.program })
     }
-    for entry in entries
-    where entry.instance.state == .failed
-      && last(.completed, of: entry.instance.program)?.modRevision ?? 0 < entry.item.modRevision
-    {
-      var record = ConsumerRecord(instance: entry.instance.name, prefix: prefix)
-      // An entry of 0.12.0 doesn't name its keys.
-      record.accepted =
-        entry.instance.position ?? .init(revision: entry.item.modRevision, keys: 0, since: "")
-      failures.append(
-        Failure(
-          instance: entry.instance, revision: entry.item.modRevision,
-          isRepeated: entry.instance.startRevision ?? 0 >= entry.item.createRevision, record: record
-        ))
-    }
+    failures = entries.compactMap(failure)
   }
 
   /// Returns the key of an entry. Those of 0.12.0 are in other slots than their names have now.
@@ -89,42 +67,22 @@ package struct Roster: Sendable {
 
   package var hasRunningInstance: Bool { !running.isEmpty }
 
-  /// Returns the failures that cast doubt on the current keys.
-  ///
-  /// - Parameter now: seconds since 1970.
-  package func openFailures(now: Int64) -> [Failure] {
-    failures.compactMap { failure in
-      let entry: RecentInstance = failure.instance
-      guard now &- entry.seen < RecentInstance.lifetimeSeconds else { return nil }
-      let run: Int64 =
-        entry.seen
-        &- (entry.position.flatMap { secondsSince1970(ofTimestamp: $0.since) } ?? entry.since)
-      let healthy: [ConsumerRecord] = running.filter(\.isHealthy)
-      let peers: [ConsumerRecord] = healthy.filter { $0.program == entry.program }
-      let hasLasted: Bool = peers.contains { peer in
-        let start: Int64 = peer.accepted.flatMap { secondsSince1970(ofTimestamp: $0.since) } ?? now
-        return now &- max(start, entry.seen) > max(Self.lastingSeconds, 2 &* run)
-      }
-      let changedAt: Int64 = failure.record.commits?.running?.revision ?? .max
-      let hasRunBefore: Bool = firstRun(of: entry.program) ?? .max < changedAt
-      let isNewcomer: Bool = !hasRunBefore && peers.count < healthy.count
-      let isRestarted: Bool = peers.contains { $0.stableName == failure.record.stableName }
-      guard !hasLasted, !isNewcomer, failure.isRepeated || !isRestarted && entry.isJob != true
-      else { return nil }
-      var open: Failure = failure
-      open.isOutage = running.isEmpty && hasRunBefore && !hasCompleted(entry.program)
-      return open
-    }
-  }
-
   /// Returns the revision at which a program first accepted live keys; nil if it is not known to have.
   package func firstRun(of program: ProgramTag?) -> Int64? {
-    [last(.ran, of: program), last(.completed, of: program)].compactMap { $0?.createRevision }.min()
+    [last(.ran, of: program), last(.completed, of: program)].compactMap { $0?.item.createRevision }
+      .min()
   }
 
   /// Returns true if a program has run on live keys, and has no failure on them that is still on record.
   package func works(_ program: ProgramTag?) -> Bool {
-    firstRun(of: program) != nil && !failures.contains { $0.instance.program == program }
+    firstRun(of: program) != nil
+      && !failures.contains { $0.instance.program == program && !$0.isOnCandidate }
+  }
+
+  /// Returns false for a command without a declared name that has never worked. It may be mistyped, so its failure says
+  /// nothing about a candidate.
+  package func canBlameCandidate(_ program: ProgramTag?, named name: String?) -> Bool {
+    program == nil || name != nil || firstRun(of: program) != nil
   }
 
   package func hasCompleted(_ program: ProgramTag?) -> Bool { last(.completed, of: program) != nil }
@@ -134,8 +92,24 @@ package struct Roster: Sendable {
     entries.map(\.instance).filter { $0.state == state }
   }
 
-  private func last(_ state: RecentInstance.State, of program: ProgramTag?) -> Item? {
-    entries.filter { $0.instance.state == state && $0.instance.program == program }.map(\.item)
-      .max { $0.modRevision < $1.modRevision }
+  /// The instances that have exited after a failure that counts against their candidate.
+  package var failedCanaries: [RecentInstance] {
+    instances(.rejected).filter { canBlameCandidate($0.program, named: $0.programName) }
+  }
+
+  /// Returns an instance of each program that has run in the last seven days, outside a terminal.
+  ///
+  /// - Parameter now: seconds since 1970.
+  package func recentPrograms(now: Int64) -> [RecentInstance] {
+    var seen: Set<ProgramTag?> = []
+    return (instances(.ran) + instances(.completed)).filter { entry in
+      entry.isInTerminal != true && now &- entry.seen < Self.recentSeconds
+        && seen.insert(entry.program).inserted
+    }
+  }
+
+  func last(_ state: RecentInstance.State, of program: ProgramTag?) -> Entry? {
+    entries.filter { $0.instance.state == state && $0.instance.program == program }
+      .max { $0.item.modRevision < $1.item.modRevision }
   }
 }
