@@ -35,6 +35,14 @@ public struct StoreProvider: ConfigProvider, Service {
   /// Follows the cluster until the task is cancelled or its service group shuts down.
   @concurrent public func run() async throws { try await live.run() }
 
+  /// Returns the state of the keys in use.
+  public func status() async -> ConfigStatus { await live.status() }
+
+  /// Stops following, and reports how the process ends.
+  ///
+  /// - Parameter failed: true if the service exits because of an error. That counts against the keys in use.
+  public func close(failed: Bool = false) async { await live.close(failed: failed) }
+
   public func snapshot() -> any ConfigSnapshot { live.value }
 
   public func value(forKey key: AbsoluteConfigKey, type: ConfigType) throws -> LookupResult {

@@ -1,3 +1,4 @@
+import ConfigModel
 package import ConfigSyncClient
 import Foundation
 import Logging
@@ -46,6 +47,7 @@ package struct SinkService: Sendable {
         group.addTask {
           async let _: Void = poll(sink, after: repairInterval * (index + 1) / sinks.count)
           async let _: Void = refreshAfterChanges(sink)
+          async let _: Void = reportCrashes(of: sink)
           defer { sink.writer.watches.follow([]) }
           try await sink.consumer.run(client)
         }
@@ -73,6 +75,12 @@ package struct SinkService: Sendable {
     for await _ in sink.writer.watches.changes {
       sink.consumer.refresh()
       guard (try? await Task.sleep(for: SinkLimits.changePause)) != nil else { return }
+    }
+  }
+
+  private func reportCrashes(of sink: (writer: SinkWriter, consumer: Consumer)) async {
+    for await pods in sink.writer.crashes.stream {
+      sink.consumer.note(crashingPods: pods.isEmpty ? nil : shortList(of: pods, limit: 3))
     }
   }
 

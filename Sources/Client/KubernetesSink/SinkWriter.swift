@@ -11,6 +11,7 @@ final class SinkWriter: Sendable {
     /// True if a request has failed. No watch shows when a retry would succeed.
     var hasFailed: Bool = false
     var hasIncompleteWorkload: Bool = false
+    var crashingPods: [String] = []
 
     /// True if the verdict may change at any moment.
     var isUrgent: Bool {
@@ -32,6 +33,8 @@ final class SinkWriter: Sendable {
   }
 
   let watches: WatchSet
+  /// Yields the crashing pods whenever they change beside accepted keys. Any other verdict has its own reason.
+  let crashes = AsyncStream.makeStream(of: [String].self, bufferingPolicy: .bufferingNewest(1))
   private let history: SinkHistory
   private let api: KubernetesClient
   private let logger: Logger
@@ -62,6 +65,7 @@ final class SinkWriter: Sendable {
       let plan: SinkState.Plan = try await reconcile(keys, failures: &failures)
       standing.verdict = plan.verdict
       standing.hasIncompleteWorkload = plan.hasIncompleteWorkload
+      standing.crashingPods = plan.verdict == .accepted ? plan.crashingPods : []
       pause = plan.wakeTime.map { max(.zero, start + $0 - .now) }
     } catch {
       try Task.checkCancellation()
@@ -74,6 +78,9 @@ final class SinkWriter: Sendable {
       standing.verdict = standing.verdict.after(failure)
     }
     let previous: Standing = last.withLock { exchange(&$0, with: standing) }
+    if previous.crashingPods != standing.crashingPods {
+      crashes.continuation.yield(standing.crashingPods)
+    }
     let isNew: Bool =
       previous.verdict != standing.verdict || previous.isCandidate != standing.isCandidate
     let named: [ObjectSelection] = (sink.objects.map(\.resource) + sink.workloads).map {

@@ -7,8 +7,6 @@ package enum SidecarLimits {
   /// Size of a check's output after which it is killed, and of the end of it that goes into a rejection.
   static let outputBytes = 16 << 20
   static let quotedBytes = 600
-  /// Pause before `render` tries a rejected revision again.
-  package static let retryPause = Duration.seconds(30)
   /// Number of warnings about flags that are logged for one revision. Further ones are dropped.
   static let flagWarnings: Int = 20
   /// Size of a request for flags. A larger one is refused.

@@ -175,7 +175,10 @@ package struct SourceRoles: Sendable {
       grants.append(Grant(role: "consumer-\(prefix)", permissions: permissions, users: users))
     }
     if !relay.isEmpty {
-      grants.append(Grant(role: "configsync-relay", permissions: [], users: relay))
+      // The records of sources tell a relay which commit it serves.
+      grants.append(
+        Grant(
+          role: "configsync-relay", permissions: [all(.read, ReservedKeys.sources)], users: relay))
     }
     return grants
   }

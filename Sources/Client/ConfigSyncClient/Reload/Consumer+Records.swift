@@ -39,6 +39,34 @@ extension Consumer {
     publish()
   }
 
+  /// Reports the pods of a sink that keep crashing; nil if there are none.
+  package func note(crashingPods: String?) {
+    state.withLockedValue { $0.note(crashingPods: crashingPods) }
+    publish()
+  }
+
+  /// Notes that the program has exited before it got the candidate that was offered, so that its exit can't blame that.
+  package func noteUnusedCandidate() { trial.withLockedValue { $0.leave() } }
+
+  /// Tells the roster how a library instance has ended, and removes its record.
+  ///
+  /// - Parameter writer: the consumer's own publisher, or a new one if that has already said farewell.
+  func signOff(
+    _ outcome: ConsumerRecord.Outcome, through writer: RecordPublisher?, using shared: ConfigClient?
+  ) async {
+    guard let writer, settings.feed == nil else { return }
+    state.withLockedValue { $0.note(outcome) }
+    var brief: ConsumerSettings = settings
+    brief.timeout = ConsumerLimits.farewell
+    // A task of its own does not inherit the cancellation. If it fails, the record expires.
+    _ = await Task { [brief] in
+      try await brief.withClient(shared) { await self.introduce($0, through: writer) }
+    }.result
+    writer.publish(lastPublication)
+    await writer.withdraw(
+      shared, as: outcome == .error ? .crash : settings.isJob ? .completion : .exit)
+  }
+
   /// Removes the record, even if the task is cancelled.
   package func withdraw(as farewell: ReportTable.Farewell = .exit) async {
     publisher?.publish(lastPublication)
@@ -47,6 +75,10 @@ extension Consumer {
 
   /// Makes sure that the last record of a program that has ended by itself is known.
   package func introduce(_ client: ConfigClient?) async {
+    await introduce(client, through: publisher)
+  }
+
+  private func introduce(_ client: ConfigClient?, through publisher: RecordPublisher?) async {
     let last: RecordPublisher.Publication = lastPublication
     // After a start from the cache, the cluster would only delay the exit.
     guard let client, last.record.hasHadKeys,

@@ -25,7 +25,8 @@ package final class Consumer: Sendable {
   private let waiting = NIOLockedValueBox<[PrefixReader.Reading]>([])
   private let hasHadSecrets = Atomic(false)
   private let hasContact: Synchronization.Atomic<Bool> = .init(false)
-  private let hasRun = Atomic(false)
+  let knownCommit = NIOLockedValueBox<(revision: Int64, commit: CommitID?)?>(nil)
+  let lifecycle = ConsumerLifecycle()
   let wakes = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
   package init(
@@ -50,6 +51,8 @@ package final class Consumer: Sendable {
     try await settings.withClientUnlessLocal(shared) { client in
       do {
         try await load(client)
+        // A job writes no record while it runs, but its prefix has had a consumer.
+        if settings.isLibraryJob { await introduce(client) }
       } catch let error as ConfigUnavailable where error.cause is ConfigRejection {
         await leaveRejection(client)
         throw error
@@ -57,21 +60,40 @@ package final class Consumer: Sendable {
     }
   }
 
-  /// Follows the prefix until the task is cancelled or shut down gracefully. It may be called once.
+  /// Follows the prefix until the task is cancelled or shut down gracefully, or until `close`. It may be called once.
   package func run(_ shared: ConfigClient? = nil) async throws {
-    precondition(!hasRun.exchange(true, ordering: .relaxed), "a configuration is run once")
+    guard lifecycle.begin() else { return }
+    defer { lifecycle.finish() }
     try await settings.withClientUnlessLocal(shared) { client in
       await cancelWhenGracefulShutdown {
         await withDiscardingTaskGroup { group in
-          group.addTask { await self.publishRecords(client) }
-          await self.follow(client)
+          if !self.settings.isLibraryJob {
+            group.addTask { await self.publishRecords(client) }
+            group.addTask { await self.follow(client) }
+          }
+          await self.lifecycle.waitForClose()
+          group.cancelAll()
         }
       }
+    }
+    if let outcome: ConsumerRecord.Outcome = lifecycle.takeOutcome() {
+      return await signOff(outcome, through: publisher, using: shared)
     }
     // The lease is no longer renewed, so after a slow reload command the marker would look like a crash.
     async let restored: Void = restoreLiveFiles()
     await publisher?.withdraw(shared, as: settings.isPermanent ? .handover : .exit)
     await restored
+  }
+
+  /// Ends `run`, and signs off. After `run` has ended, only an error is worth another sign-off.
+  func close(_ shared: ConfigClient?, as outcome: ConsumerRecord.Outcome) async {
+    switch await lifecycle.close(as: outcome) {
+    case .notStarted: await signOff(outcome, through: publisher, using: shared)
+    case .finished where outcome == .error || settings.isJob:
+      await signOff(
+        outcome, through: publisher.map { _ in RecordPublisher(settings) }, using: shared)
+    case .finished, .signedOff: break
+    }
   }
 
   /// True from a successful read of the keys until the next failure to read or watch them.
@@ -97,6 +119,7 @@ package final class Consumer: Sendable {
       if keys.isStale, let cached, cached.cluster == keys.cluster, cached.revision > keys.revision {
         throw ClientError(.unreachable, "the relay can't reach the cluster", cause: .noLeader)
       }
+      if !keys.isStale { monitor.history.noteContact(isLasting: false) }
       if let client, !keys.isStale, await startOnCandidate(client) { return }
       // A program that has failed on the candidate has been offered the live keys already.
       let earlier: ConfigRejection? = state.withLockedValue { $0.record.reason }.map {
@@ -169,10 +192,12 @@ package final class Consumer: Sendable {
     switch event {
     case .keys(let reading):
       hasContact.store(true, ordering: .relaxed)
+      if !reading.keys.isStale { monitor.history.noteContact(isLasting: true) }
       interruptIfWithdrawn(by: reading)
       waiting.withLockedValue { $0 = $0.suffix(ConsumerLimits.waitingRevisions - 1) + [reading] }
     case .interrupted:
       hasContact.store(false, ordering: .relaxed)
+      monitor.history.noteInterruption()
       trial.withLockedValue { $0.disconnect(at: .now) }
     case .failing(let reason): monitor.raise(.disconnected(reason: reason))
     case .lagging:

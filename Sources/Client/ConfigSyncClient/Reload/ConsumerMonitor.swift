@@ -8,6 +8,7 @@ struct ConsumerMonitor: Sendable {
   let prefix: String
   let logger: Logger
   let alert: @Sendable (ConfigAlert) -> Void
+  let history = ConsumerHistory()
   let hasWarnedOfMarks: NIOLockedValueBox<Bool> = NIOLockedValueBox(false)
 
   /// Warns once if the types of keys are guessed.
@@ -50,6 +51,7 @@ struct ConsumerMonitor: Sendable {
       facts["candidate"] = candidate.map { "\($0)" }
       log(.error, "configuration rejected", facts)
       count("rejections")
+      history.noteRejection(of: revision, because: "\(reason)")
     case .disconnected(let reason):
       log(.warning, "can't watch the configuration", ["reason": "\(reason)"])
       count("disconnects")

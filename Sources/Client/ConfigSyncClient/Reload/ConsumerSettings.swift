@@ -49,9 +49,16 @@ public struct ConsumerSettings: Sendable {
   public var labels: [String: String] = [:]
   /// False if the instance must get only live commits.
   package var mayBeCanary: Bool = true
-  package var program: ProgramTag?
-  /// See `ConsumerRecord.isJob`.
-  package var isJob: Bool = false
+  /// The name of the program, such as `web` or `worker`. Each declared program of a prefix gets a canary. The default
+  /// is `CONFIGSYNC_PROGRAM`.
+  public var program: String? = ConsumerEnvironment.current.program
+  /// True for a job, which reads the live keys once and is never a canary. The default is `CONFIGSYNC_ONCE`.
+  public var isJob: Bool = ConsumerEnvironment.current.isJob ?? false
+  /// The tag of the command under `exec`; nil for other consumers.
+  package var command: ProgramTag?
+  /// See the same properties of `ConsumerRecord`.
+  package var isLibrary: Bool = true
+  package var isInTerminal: Bool = false
   /// False if the consumer may already have newer keys than a relay that can't reach the cluster.
   package var startsFromStaleKeys: Bool = true
   /// True if others depend on the instance, so that it is missed until an operator retires it.
@@ -64,7 +71,7 @@ public struct ConsumerSettings: Sendable {
   /// Time without a further change before a change is applied; zero to apply every revision at once.
   public var quietPeriod = Duration.zero
   /// Pause before a rejected configuration is tried again; nil to wait for the next change.
-  public var retryPause: Duration?
+  public var retryPause: Duration? = ConsumerLimits.retryPause
   public var logger = Logger(label: "configsync")
   /// If set, the keys come from here, and no cluster is contacted.
   package var feed: LocalKeys.Feed?
@@ -90,10 +97,29 @@ public struct ConsumerSettings: Sendable {
 
   /// The facts by which a rollout selects the instance; nil if it is never a canary.
   var canaryProfile: CanaryProfile? {
-    guard let instance, mayBeCanary else { return nil }
+    guard let instance, mayBeCanary, !isLibraryJob else { return nil }
     let name: String = instance == Self.hostAndProcess ? Self.host : instance
-    return CanaryProfile(name: name, labels: labels, leaseSeconds: Int(leaseSeconds))
-      .distinguished(byProcess: name == instance ? 0 : Int(getpid()))
+    var profile = CanaryProfile(name: name, labels: labels, leaseSeconds: Int(leaseSeconds))
+    profile.isInTerminal = isInTerminal ? true : nil
+    return profile.distinguished(byProcess: name == instance ? 0 : Int(getpid()))
+  }
+
+  var isLibraryJob: Bool { isLibrary && isJob }
+
+  var programTag: ProgramTag? {
+    guard let tag: ProgramTag = command?.declared(as: program) else {
+      return ProgramTag(declared: program, isJob: isJob)
+    }
+    return isJob ? tag.asJob : tag
+  }
+
+  /// Creates the settings of a command, which takes its program and its kind only from its own flags.
+  package static func ofCommand(endpoints: [String], prefix: String) -> ConsumerSettings {
+    var settings = ConsumerSettings(endpoints: endpoints, prefix: prefix)
+    settings.program = nil
+    settings.isJob = false
+    settings.isLibrary = false
+    return settings
   }
 
   private static var hostAndProcess: String { "\(host):\(getpid())" }
@@ -153,6 +179,8 @@ enum ConsumerLimits {
   static let markerTime: Duration = .seconds(3)
   /// Failed attempts in a row after which the service is alerted.
   static let failuresUntilAlert = 3
+  /// Pause before rejected live keys are offered again, in case the cause was temporary.
+  static let retryPause: Duration = .seconds(20)
   /// Pause after the store has denied the permission to write the record.
   static let deniedPause = Duration.seconds(15)
   /// Delays between attempts to read the selections, while the user lacks the permission.

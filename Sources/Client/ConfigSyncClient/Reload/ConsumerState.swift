@@ -29,6 +29,10 @@ struct ConsumerState {
 
   mutating func noteStop() { record.isStopping = true }
 
+  mutating func note(_ outcome: ConsumerRecord.Outcome) { record.outcome = outcome }
+
+  mutating func note(crashingPods: String?) { record.crashingPods = crashingPods }
+
   /// Makes the next call of `keysToRetry` return the latest keys, if there are any.
   mutating func requestRefresh() { needsRefresh = newest != nil }
 

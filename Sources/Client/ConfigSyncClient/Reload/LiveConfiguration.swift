@@ -1,3 +1,5 @@
+import Foundation
+import RecordModel
 public import ServiceLifecycle
 
 /// The place from which a configuration was read.
@@ -15,8 +17,9 @@ public final class LiveConfiguration<Value: Sendable>: Service {
     public let origin: ConfigOrigin
   }
 
-  private let newest = Newest<Snapshot>()
-  private let consumer: Consumer
+  let newest = Newest<Snapshot>()
+  /// Nil for a ``FakeConfiguration``.
+  private let consumer: Consumer?
   private let client: ConfigClient?
 
   /// Loads the configuration from the cluster or, if that fails, from the cache.
@@ -54,11 +57,18 @@ public final class LiveConfiguration<Value: Sendable>: Service {
     making make: @escaping @Sendable (ConfigKeys) async throws -> Value,
     client: ConfigClient? = nil, alert: @escaping @Sendable (ConfigAlert) -> Void = { _ in }
   ) async throws {
+    try ConsumerEnvironment.current.check(settings)
     self.client = client
     consumer = Consumer(settings, alert: alert) { [newest] keys, origin in
       newest.replace(Snapshot(value: try await make(keys), revision: keys.revision, origin: origin))
     }
-    try await consumer.start(client)
+    try await consumer?.start(client)
+  }
+
+  init(faking value: Value) {
+    client = nil
+    consumer = nil
+    newest.replace(Snapshot(value: value, revision: 1, origin: .cluster))
   }
 
   /// The snapshot in use. Reading it takes no lock.
@@ -70,11 +80,31 @@ public final class LiveConfiguration<Value: Sendable>: Service {
   /// The snapshot in use, and each later one until ``run()`` ends. A slow reader gets only the newest.
   public var snapshots: AsyncStream<Snapshot> { newest.stream() }
 
-  /// Follows the cluster until the task is cancelled or its service group shuts down. No failure of the cluster ends it.
+  /// Returns the state of the value in use. The first call after a change asks the cluster for its commit.
+  public func status() async -> ConfigStatus {
+    await consumer?.status(at: current.revision, using: client)
+      ?? ConfigStatus(
+        revision: current.revision, commit: nil, lastContact: .now, lastRejection: nil,
+        isCanary: false)
+  }
+
+  /// Stops following, and reports how the process ends. It may be called before, during or after ``run()``.
+  ///
+  /// - Parameter failed: true if the service exits because of an error. That counts against the keys in use.
+  public func close(failed: Bool = false) async {
+    await consumer?.close(client, as: failed ? .error : .clean)
+    newest.finish()
+  }
+
+  /// Follows the cluster until the task is cancelled, its service group shuts down, or ``close(failed:)`` is called. No
+  /// failure of the cluster ends it.
   ///
   /// - Precondition: it was not called before.
   @concurrent public func run() async throws {
     defer { newest.finish() }
+    guard let consumer else {
+      return await cancelWhenGracefulShutdown { for await _ in self.snapshots {} }
+    }
     try await consumer.run(client)
   }
 }

@@ -171,7 +171,8 @@ final class RecordPublisher: Sendable {
       ? publication.marker?.markers(of: publication.record.instance) ?? [] : []
     {
       marker.crashed = [lease]
-      marker.program = settings.program
+      marker.program = settings.programTag
+      marker.crashes = records.prefix(1).map { TrialMarker.Crash(id: lease, of: $0) }
       transaction.puts.append(
         (
           Array(ReservedKeys.trial(of: marker.prefix, lease: lease).utf8),
@@ -233,7 +234,7 @@ final class RecordPublisher: Sendable {
       state.withLockedValue { $0.lease = lease }
       if due.lease == nil { roster.invalidate() }
       try await roster.renew(for: recordsByPrefix(publication), with: client)
-      guard due.isUnsent || due.lease == nil else { return nil }
+      guard roster.takeDailyRenewal() || due.isUnsent || due.lease == nil else { return nil }
       return try await write(publication, lease: lease, client: client)
     } catch {
       state.withLockedValue { ($0.isUnsent, $0.isRenewalDue, $0.isInDoubt) = (true, true, true) }
@@ -303,7 +304,10 @@ final class RecordPublisher: Sendable {
       var record: ConsumerRecord = first
       record.prefix = scope.folder
       record.key = scope.key
-      record.program = settings.program
+      record.program = settings.programTag
+      record.programName = settings.program
+      record.isLibrary = settings.isLibrary ? true : nil
+      record.isInTerminal = settings.isInTerminal ? true : nil
       record.isJob = settings.isJob ? true : nil
       if !publication.reported.contains(scope.folder) { record.candidate = nil }
       guard index > 0 else { return record }

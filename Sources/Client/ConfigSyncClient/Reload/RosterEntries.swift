@@ -10,8 +10,8 @@ final class RosterEntries: Sendable {
     var lease: (id: Int64, renewedAt: ContinuousClock.Instant)?
     /// The revision of the first keys.
     var startRevision: Int64?
-    /// True once the store has the entry that says that the program has run.
-    var hasNotedRun: Bool = false
+    /// The time at which the store got the entry that says that the program has run.
+    var runNotedAt: ContinuousClock.Instant?
     /// The `since` of the accepted keys in the last write. Their revision also advances without a change.
     var acceptedAt: String?
   }
@@ -24,6 +24,17 @@ final class RosterEntries: Sendable {
   private let state = NIOLockedValueBox(State())
 
   init(isPermanent: Bool) { self.isPermanent = isPermanent }
+
+  /// Returns true once a day, when the next write must include the `ran` entries again.
+  func takeDailyRenewal() -> Bool {
+    state.withLockedValue { state in
+      guard let time: ContinuousClock.Instant = state.runNotedAt,
+        .now - time > .seconds(RecentInstance.renewalSeconds)
+      else { return false }
+      state.runNotedAt = nil
+      return true
+    }
+  }
 
   /// Renews the lease of the `running` entries if that is due.
   func renew(for records: [ConsumerRecord], with client: ConfigClient) async throws {
@@ -39,7 +50,7 @@ final class RosterEntries: Sendable {
   func invalidate() {
     state.withLockedValue { state in
       state.lease = nil
-      state.hasNotedRun = false
+      state.runNotedAt = nil
     }
   }
 
@@ -56,17 +67,19 @@ final class RosterEntries: Sendable {
     let accepted: String? = records.first?.accepted?.since
     let known: State = state.withLockedValue { state in
       let before: State = state
-      state.hasNotedRun = state.hasNotedRun || entries.contains { $0.state == .ran }
+      if entries.contains(where: { $0.state == .ran }) {
+        state.runNotedAt = state.runNotedAt ?? .now
+      }
       state.acceptedAt = accepted
       return before
     }
     let hasNewKeys: Bool =
       accepted != nil && known.acceptedAt != nil && accepted != known.acceptedAt
-    for entry in entries where entry.state != .ran || !known.hasNotedRun {
-      if entry.state == .completed || entry.state == .running && hasNewKeys {
-        transaction.deletes.append(Array(entry.failureKey.utf8))
-      }
-      if ![.running, .ran].contains(entry.state), entry.isJob != true {
+    for entry in entries where entry.state != .ran || known.runNotedAt == nil {
+      let cleared: [String] =
+        entry.state == .running && hasNewKeys ? [entry.failureKey] : entry.clearedKeys
+      transaction.deletes += cleared.map { Array($0.utf8) }
+      if ![.running, .ran, .closed, .streak].contains(entry.state), entry.isJob != true {
         transaction.deletes.append(Array(entry.slotKey.utf8))
       }
       let lease: Int64? =

@@ -42,6 +42,8 @@ extension SinkState {
     /// The time at which the verdict can change without a change in the cluster.
     var wakeTime: Duration?
     var hasIncompleteWorkload: Bool = false
+    /// The pods that crash again after a restart, sorted.
+    var crashingPods: [String] = []
 
     var hasWrites: Bool { !objects.isEmpty || !workloads.isEmpty }
   }

@@ -80,6 +80,8 @@ struct SinkState: Sendable {
     plan.memo = fallback.memo(
       beside: current, servingTemplates: workloads.compactMap(\.servingTemplate))
     plan.hasIncompleteWorkload = snapshot.workloads.contains { $0?.isComplete == false }
+    plan.crashingPods = snapshot.workloads.flatMap { $0?.pods ?? [] }
+      .filter { $0.state == .crashing }.map(\.name).sorted()
     if plan.memo != snapshot.memo, !plan.objects.contains(0) {
       if !plan.hasWrites { plan.purpose = .annotations }
       plan.objects.insert(0, at: 0)

@@ -54,8 +54,8 @@ package actor ProgramConsumer {
       keys.isJob = !settings.followsChanges
       // A job is not run a second time, so it could not fall back from a candidate.
       keys.mayBeCanary = !keys.isJob || !settings.fallsBack
-      let tag = ProgramTag(command: settings.words, instance: keys.instance)
-      keys.program = keys.isJob ? tag.asJob : tag
+      keys.command = ProgramTag(command: settings.words, instance: keys.instance)
+      keys.isInTerminal = !settings.isDeclared && Supervisor.isInForeground
       let consumer: Consumer = Consumer(keys, kind: kind) { found, origin in
         try validate(found)
         try await program.use(found, from: origin)
@@ -80,6 +80,7 @@ package actor ProgramConsumer {
     let wasToldToStop: Bool = await supervisor.wasToldToStop
     let hasFailed: Bool = state.isFailing && settings.followsChanges && !wasToldToStop
     async let closed: Void? = gate?.close()
+    if !state.hasCandidate { consumer.noteUnusedCandidate() }
     let farewell: ReportTable.Farewell =
       await supervisor.hasHadStopSignal ? .exit : ReloadState.farewell(afterExit: status)
     if hasFailed, !state.hasCandidate {

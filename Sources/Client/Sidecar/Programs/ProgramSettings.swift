@@ -24,6 +24,8 @@ package struct ProgramSettings: Sendable {
   /// True to return to the last accepted keys if the program fails on new ones.
   package var fallsBack: Bool = false
   package var stagger: Stagger?
+  /// True if a flag has named the program or its instance, so that it is no visitor even in a terminal.
+  package var isDeclared: Bool = false
 
   package init(words: [String], reload: ProgramReload, stopTimeout: Duration, readiness: Readiness)
   {

@@ -36,6 +36,9 @@ actor Supervisor {
     self.terminal = hasTerminal ? terminal : nil
   }
 
+  /// True if this process is in the foreground of a terminal that one of its standard streams is connected to.
+  static var isInForeground: Bool { (0...2).contains { tcgetpgrp($0) == getpgrp() } }
+
   var wasToldToStop: Bool { state.wasToldToStop }
   var hasHadStopSignal: Bool { state.hasHadStopSignal }
 
@@ -156,8 +159,7 @@ actor Supervisor {
     for await signal in signals {
       // A terminal sends these to the program itself, and many programs take a second one for "at once".
       let isTyped: Bool =
-        [.sigint, .sigquit, .sigwinch].contains(signal)
-        && (0...2).contains { tcgetpgrp($0) == getpgrp() }
+        [.sigint, .sigquit, .sigwinch].contains(signal) && Supervisor.isInForeground
       events.continuation.yield(.signal(TrappedSignal(signal.rawValue, isTyped: isTyped)))
     }
   }

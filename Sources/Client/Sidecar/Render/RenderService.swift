@@ -143,7 +143,6 @@ extension RenderJob {
     settings.prefix = prefixes[0]
     settings.otherPrefixes = Array(prefixes.dropFirst())
     settings.includesOwnKeys = true
-    settings.retryPause = SidecarLimits.retryPause
     return settings
   }
 }
