@@ -16,11 +16,57 @@ struct PollTableTests {
     func redacting(_ reason: String) -> String { reason }
   }
 
-  private func request(_ number: UInt64, seen: String?) -> PollTable.Request {
-    PollTable.Request(
-      from: .init(user: "", subject: "/a/", instance: "job"), number: number,
+  private func request(
+    _ number: UInt64, seen: String? = "v1", from instance: String = "job", user: String = "",
+    parent: String? = nil, outcome: ConsumerRecord.Outcome? = nil
+  ) -> PollTable.Request {
+    var request = PollTable.Request(
+      from: .init(user: user, subject: "/a/", instance: instance), number: number,
       profile: CanaryProfile(name: "job", draw: Draw(1), labels: [:], leaseSeconds: 30),
       verdict: .init(seen: seen, using: seen), process: nil, unusedProcess: Int64(number))
+    request.traits.parent = parent
+    request.traits.outcome = outcome
+    return request
+  }
+
+  private func farewells(in reports: ReportTable) -> [ReportTable.Farewell] {
+    reports.summary(by: RelayRecord(name: "zone", prefixes: ["/"], labels: [:])) { _ in .few }
+      .departures?.map(\.farewell) ?? []
+  }
+
+  @Test(arguments: [nil, .unknown, .error] as [ConsumerRecord.Outcome?])
+  func onlyAnErrorThatTheLibrarySawCountsAgainstTheLiveKeys(outcome: ConsumerRecord.Outcome?) {
+    var table = PollTable(lifetime: .seconds(30), capacity: 10)
+    var reports = ReportTable()
+    table.leave(
+      after: request(1, outcome: outcome), from: Content(), as: .crash, reports: &reports, at: .zero
+    )
+    #expect(farewells(in: reports) == [outcome == .error ? .crash : .exit])
+  }
+
+  @Test func aParentSignsOffOnlyItsOwnChildren() throws {
+    var table = PollTable(lifetime: .seconds(30), capacity: 10)
+    var reports = ReportTable()
+    let polls: [PollTable.Request] = [
+      request(1, from: "a:2", parent: "a:1"), request(2, from: "a:3", parent: "a:1"),
+      request(3, from: "a:4", parent: "a:4"), request(4, from: "b:2", parent: "b:1"),
+      request(5, from: "a:5", user: "other", parent: "a:1"), request(6, from: "a:6"),
+    ]
+    for poll in polls {
+      _ = try table.choose(from: Content(), for: poll, reports: &reports, confirmed: 0, at: .zero)
+    }
+    for (number, name, outcome) in [(7, "a:3", .error), (8, "a:1", .clean)]
+      as [(UInt64, String, ConsumerRecord.Outcome)]
+    {
+      table.leave(
+        after: request(number, from: name, parent: "a:1", outcome: outcome), from: Content(),
+        as: outcome == .error ? .crash : .exit, reports: &reports, at: .zero)
+    }
+    #expect(reports.ownRecords.map(\.instance) == ["a:4", "a:5", "a:6", "b:2"])
+    #expect(farewells(in: reports) == [.exit, .crash, .exit])
+    // The child has survived, and its request is still open.
+    _ = try table.choose(from: Content(), for: polls[0], reports: &reports, confirmed: 0, at: .zero)
+    #expect(reports.ownRecords.map(\.instance).contains("a:2"))
   }
 
   @Test(arguments: ["v1", nil])

@@ -67,6 +67,11 @@ enum RelayLimits {
   static let proxyMargin: Duration = .seconds(2)
   /// Time after which a client that has stopped reading is dropped.
   static let stallSeconds: Int64 = 60
+  /// The longest time for which a response waits for the name of its commit. After that, it lacks the header.
+  static let commitWait: Duration = .milliseconds(500)
+  /// The pause in looking up commits after the cluster has refused that, and after another error.
+  static let commitRefusalPause: Duration = .seconds(600)
+  static let commitErrorPause: Duration = .seconds(10)
   /// The smallest body that is compressed.
   static let compressedBytes: Int = 1024
   /// Prefixes whose JSON is cached. Beyond that, the cache is emptied.

@@ -50,7 +50,8 @@ final class RunningRelay: Sendable {
     polls = PollBoard(relay: parts, reports: reports)
     resource = ConfigResource(
       relay: parts, contents: PrefixContents(relay: parts), polls: polls,
-      logins: BasicLogins(client: anonymous, authority: authority, keeper: keeper))
+      logins: BasicLogins(client: anonymous, authority: authority, keeper: keeper),
+      commits: CommitFinder(client: own, keeper: keeper))
     watches = RelayWatches(relay: parts)
     canary = CanaryReporter(relay: parts, board: reports)
     follower = Follower(upstream: upstream, keeper: keeper, authority: authority, logger: logger) {

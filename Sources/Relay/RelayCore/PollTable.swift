@@ -25,6 +25,7 @@ package struct PollTable: Sendable {
     var verdict: PollingInstance.Verdict
     var process: Int64?
     var unusedProcess: Int64
+    package var traits = InstanceTraits()
 
     /// - Parameters:
     ///   - number: grows with each request that arrives.
@@ -66,6 +67,8 @@ package struct PollTable: Sendable {
     /// The request that speaks for the instance. An earlier one may still be open after a broken connection.
     var request: UInt64 = 0
     var hasLeft: Bool = false
+    /// See `InstanceTraits.parent`.
+    var parent: String?
     var markers: (sent: [TrialMarker], version: UInt64)?
   }
 
@@ -78,6 +81,8 @@ package struct PollTable: Sendable {
   private let lifetime: Duration
   private let capacity: Int
   private var instances: [Name: Tracked] = [:]
+  /// The workers that their parent has signed off, each with the time of its last request.
+  private var coveredByParent: [Name: Duration] = [:]
   private var sequence: UInt64 = 0
   package private(set) var isClosed: Bool = false
 
@@ -108,6 +113,8 @@ package struct PollTable: Sendable {
     if let markers = tracked.markers, markers.version <= confirmed {
       tracked.instance.confirmMarkers()
     }
+    tracked.instance.adopt(request.traits)
+    tracked.parent = request.traits.parent
     let isNew: Bool = exchange(&tracked.request, with: request.number) != request.number
     let version = tracked.instance.choose(
       from: content, after: request.verdict, isNewRequest: isNew)
@@ -130,18 +137,24 @@ package struct PollTable: Sendable {
       // A refusal leaves the last record as it is.
       _ = try? choose(from: content, for: request, reports: &reports, confirmed: 0, at: now)
     }
-    guard let tracked: Tracked = instances[request.name], !tracked.hasLeft else { return }
+    if request.traits.outcome != nil, request.traits.parent == request.name.instance {
+      signOffChildren(of: request.name, reports: &reports)
+    }
+    guard var tracked: Tracked = instances[request.name], !tracked.hasLeft else { return }
+    tracked.instance.adopt(request.traits)
     if tracked.instance.canary.report?.verdict == .rejected {
       file(
         tracked.instance.report, from: tracked.reporter, in: &reports,
         lasting: min(lifetime, Self.lastWords), at: now)
-    } else {
+    } else if tracked.instance.canary.given != nil {
       let hasRejected: Bool =
         request.verdict.using != request.verdict.seen
         && request.verdict.seen == tracked.instance.sentCandidate
-      reports.remove(
-        tracked.reporter,
-        after: tracked.instance.canary.given == nil ? .exit : hasRejected ? .crash : farewell)
+      file(
+        tracked.instance.report, from: tracked.reporter, in: &reports, lasting: lifetime, at: now)
+      reports.remove(tracked.reporter, after: hasRejected ? .crash : farewell)
+    } else {
+      leaveLiveKeys(tracked, after: request.traits, reports: &reports, at: now)
     }
     // The entry stays, so that a request that is still open can't bring the instance back.
     instances[request.name]?.request = request.number
@@ -151,6 +164,7 @@ package struct PollTable: Sendable {
   /// Forgets the instances that have fallen silent. Their reports expire by themselves.
   package mutating func forgetSilentInstances(at now: Duration) {
     instances = instances.filter { now - $0.value.heardAt < lifetime }
+    coveredByParent = coveredByParent.filter { now - $0.value < lifetime }
   }
 
   package mutating func noteRestore() {
@@ -175,11 +189,47 @@ package struct PollTable: Sendable {
     }
   }
 
+  /// Files an exit against the live keys, even if the instance was about to get a candidate.
+  private mutating func leaveLiveKeys(
+    _ tracked: Tracked, after traits: InstanceTraits, reports: inout ReportTable, at now: Duration
+  ) {
+    var records: [ConsumerRecord] = tracked.instance.report.records
+    records[0].candidate = nil
+    file(
+      ConsumerReport(records: records), from: tracked.reporter, in: &reports, lasting: lifetime,
+      at: now)
+    let farewell: ReportTable.Farewell =
+      switch traits.outcome {
+      case .error where tracked.instance.hasKnownKeys: .crash
+      case .clean where traits.isJob: .completion
+      default: .exit
+      }
+    reports.remove(tracked.reporter, after: farewell)
+  }
+
+  /// Removes the workers of a parent that signs off, since some servers end them without their exit handlers. One that
+  /// survives registers again with its next poll. A rejection of a candidate stays, as does any reported crash.
+  private mutating func signOffChildren(of parent: Name, reports: inout ReportTable) {
+    let children: [Name: Tracked] = instances.filter { name, tracked in
+      tracked.parent == parent.instance && name != parent && name.user == parent.user
+        && name.subject == parent.subject && !tracked.hasLeft
+        && tracked.instance.canary.report?.verdict != .rejected
+    }
+    for (name, child) in children {
+      reports.remove(child.reporter, after: .exit)
+      instances[name] = nil
+      coveredByParent[name] = child.heardAt
+    }
+  }
+
   /// Returns the instance that a request continues, or a new one.
   private mutating func continued(by request: Request, reports: inout ReportTable, at now: Duration)
     -> Tracked
   {
     let process: Int64 = request.process ?? request.unusedProcess
+    if coveredByParent.removeValue(forKey: request.name) != nil {
+      reports.readmit(ReportTable.Reporter(user: request.name.user, id: process))
+    }
     if let known: Tracked = instances.removeValue(forKey: request.name), !known.hasLeft {
       let hasRestarted: Bool = known.request != request.number && request.verdict.seen == nil
       let hasMoved: Bool = request.process != nil && process != known.reporter.id

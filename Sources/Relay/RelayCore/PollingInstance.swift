@@ -32,7 +32,19 @@ package struct PollingInstance: Sendable {
     let isKey: Bool = prefix.utf8.last != UInt8(ascii: "/")
     record = ConsumerRecord(instance: name, prefix: isKey ? prefix + "/" : prefix)
     record.key = isKey ? prefix : nil
+    record.isLibrary = true
     canary = CanaryState(profile: profile)
+  }
+
+  /// True if the relay knows which live keys the service has had last.
+  var hasKnownKeys: Bool { (record.rejected ?? record.accepted)?.revision ?? 0 > 0 }
+
+  mutating func adopt(_ traits: InstanceTraits) {
+    record.program = ProgramTag(declared: traits.program, isJob: traits.isJob)
+    record.programName = traits.program
+    record.isJob = traits.isJob ? true : nil
+    record.certificateExpiry = traits.certificateExpiry
+    record.outcome = traits.outcome
   }
 
   var report: ConsumerReport {
@@ -80,7 +92,10 @@ package struct PollingInstance: Sendable {
       return .success(candidate)
     }
     switch content.live {
-    case .success(let live): sentLive = (live.id, content.position)
+    case .success(let live):
+      sentLive = (live.id, content.position)
+      // A job sends no further request until its exit.
+      if record.isJob == true, verdict.seen == nil { accept(at: content.position) }
     case .failure(let problem): reject(at: content.position, because: problem.description)
     }
     return content.live

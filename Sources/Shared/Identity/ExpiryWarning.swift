@@ -17,8 +17,12 @@ package struct ExpiryWarning: Sendable {
   /// Returns true if the last sixth of a lifetime is shorter than `period`, and has not begun. SPIRE renews
   /// after half of the lifetime, and step-ca and cert-manager after two thirds.
   static func isOnSchedule(_ certificate: ParsedCertificate, now: Date) -> Bool {
-    let lifetime: TimeInterval = certificate.notAfter.timeIntervalSince(certificate.notBefore)
-    return lifetime / 6 < period && now < certificate.notAfter - lifetime / 6
+    isOnSchedule(from: certificate.notBefore, until: certificate.notAfter, now: now)
+  }
+
+  static func isOnSchedule(from start: Date, until expiry: Date, now: Date) -> Bool {
+    let lifetime: TimeInterval = expiry.timeIntervalSince(start)
+    return lifetime / 6 < period && now < expiry - lifetime / 6
   }
 
   /// Logs the warning if it is due and was not logged within the last day.

@@ -9,6 +9,7 @@ public struct PeerCertificate: Hashable, Sendable {
   public var hosts: [String] = []
   public var addresses: [String] = []
   public var expiry: Date
+  private let start: Date
   /// True if the certificate may sign others. Such a certificate can't identify a client.
   public var isAuthority: Bool
 
@@ -25,7 +26,13 @@ public struct PeerCertificate: Hashable, Sendable {
     hosts = names.hosts
     addresses = names.addresses.map(PeerCertificate.text)
     expiry = certificate.notAfter
+    start = certificate.notBefore
     isAuthority = certificate.extensions.isAuthority == true
+  }
+
+  /// Returns the expiry for health reports; nil for a short-lived certificate whose renewal is not overdue.
+  package func reportedExpiry(at now: Date = Date()) -> Date? {
+    ExpiryWarning.isOnSchedule(from: start, until: expiry, now: now) ? nil : expiry
   }
 
   /// Returns the name of the user that the certificate stands for; nil if it names none, or several.

@@ -17,6 +17,8 @@ struct ConfigPoll: LongPoll {
   let arrival: ContinuousClock.Instant = .now
   private var granted: (access: ConfigResource.Access, generation: UInt64)
   private(set) var wait: Duration
+  /// The version that was chosen last, its revision, and its commit if it is a candidate.
+  private var chosen: (version: PrefixContent.Version, revision: Int64, candidate: CommitID?)?
 
   var subject: String { request.subject }
 
@@ -69,6 +71,7 @@ struct ConfigPoll: LongPoll {
         .wait(.failure(problem))
       }
     case .success(let version):
+      chosen = (version, content.position.revision, terms.candidate?.commit)
       let headers: HTTPHeaders = headers(of: version, at: revision, terms)
       if request.knownVersions.contains(version.tag) {
         return .wait(.success(Response(status: .notModified, headers: headers)))
@@ -82,6 +85,14 @@ struct ConfigPoll: LongPoll {
         .respond(response(with: version, headers))
       }
     }
+  }
+
+  /// Returns the commit of the version in the response; nil if it is unknown.
+  func commit() async -> CommitID? {
+    guard let chosen else { return nil }
+    if let candidate: CommitID = chosen.candidate { return candidate }
+    return await resource.commits.commit(
+      of: chosen.version, for: request.subject, at: chosen.revision)
   }
 
   /// Returns nil unless the client may have values that the store has lost.

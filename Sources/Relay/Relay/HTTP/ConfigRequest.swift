@@ -1,6 +1,7 @@
 import ConfigSyncClient
 import Foundation
 import GRPCServer
+import Identity
 import NIOHTTP1
 import RecordModel
 import RelayCore
@@ -76,6 +77,9 @@ struct ConfigRequest: Sendable {
   /// The process ID whose draw the instance shares, so that a server's master and workers are canaries together.
   let parent: UInt32?
   let labels: [String: String]
+  let traits: InstanceTraits
+  /// True if the response should name the commit of its version.
+  let wantsCommit: Bool
   /// The versions in `If-None-Match`. A cache may list several.
   let knownVersions: [String]
   let verdict: PollingInstance.Verdict
@@ -95,12 +99,15 @@ struct ConfigRequest: Sendable {
     caller = HTTPCaller(of: request)
     farewell = headers.first(name: "configsync-exit")?.lowercased() == "failure" ? .crash : .exit
 
-    instance = headers.first(name: "configsync-instance").map { oneLine($0) }
+    instance = (headers.first(name: "configsync-job") ?? headers.first(name: "configsync-instance"))
+      .map { oneLine($0) }
     guard instance.map({ (1...RelayLimits.nameBytes).contains($0.utf8.count) }) != false else {
       throw ConfigProblem(
         .badRequest, "Configsync-Instance must have 1 to \(RelayLimits.nameBytes) bytes")
     }
     parent = headers.first(name: "configsync-parent").flatMap { UInt32($0) }
+    traits = try InstanceTraits(of: request, instance: instance, parent: parent)
+    wantsCommit = headers[canonicalForm: "prefer"].contains("commit")
     labels = try ConfigRequest.labels(in: headers["configsync-labels"].joined(separator: ","))
     // A caching proxy drops If-None-Match.
     let tags: [Substring] =
@@ -146,5 +153,27 @@ struct ConfigRequest: Sendable {
     guard let header, !header.isEmpty else { return nil }
     return String(
       header.trimmingPrefix("W/").trimmingPrefix("\"").prefix { $0 != "\"" && $0 != "-" })
+  }
+}
+
+extension InstanceTraits {
+  fileprivate init(of request: HTTPRequest, instance: String?, parent process: UInt32?)
+    throws(ConfigProblem)
+  {
+    self.init()
+    program = request.headers.first(name: "configsync-program").flatMap { $0.isEmpty ? nil : $0 }
+    guard program.map(ProgramName.isValid) != false else {
+      throw ConfigProblem(.badRequest, "Configsync-Program must be \(ProgramName.rule)")
+    }
+    isJob = request.headers.contains(name: "configsync-job")
+    certificateExpiry = request.peer?.reportedExpiry()?.formatted(.iso8601)
+    if let instance, let process, process != 0 {
+      parent = ConsumerRecord(instance: instance, prefix: "").stableName + ":\(process)"
+    }
+    if request.method == .DELETE {
+      outcome = request.headers.first(name: "configsync-outcome").map {
+        ConsumerRecord.Outcome(rawValue: $0.lowercased()) ?? .unknown
+      }
+    }
   }
 }

@@ -26,6 +26,7 @@ struct ConfigResource: Sendable {
   let contents: PrefixContents
   let polls: PollBoard
   let logins: BasicLogins
+  let commits: CommitFinder
   let restoreGuard = ClientRestoreGuard()
 
   func answer(_ request: HTTPRequest, _ writer: HTTPResponseWriter) async throws {
@@ -75,7 +76,11 @@ struct ConfigResource: Sendable {
     defer { polls.leave(ticket) }
     var poll = ConfigPoll(
       request, at: self, as: credential, granted: (access, generation), ticket: ticket)
-    return try await poll.run()
+    var response: Response = try await poll.run()
+    if request.wantsCommit, let commit: CommitID = await poll.commit() {
+      response.headers.add(name: "configsync-commit", value: commit.text)
+    }
+    return response
   }
 
   /// Returns a credential that stays valid while a request waits.
@@ -99,10 +104,12 @@ struct ConfigResource: Sendable {
     guard let instance: String = request.instance else {
       throw ConfigProblem(.badRequest, "DELETE ends an instance, and needs Configsync-Instance")
     }
+    // Without the content, the instance's last record counts.
+    let content: PrefixContent? =
+      access.mayReport ? try? contents.content(of: request.subject) : nil
     polls.remove(
       after: polls.poll(request, by: instance, user: access.user, ticket: nil),
-      from: access.mayReport && access.readsCandidates
-        ? try? contents.content(of: request.subject) : nil, as: request.farewell)
+      from: access.readsCandidates ? content : content?.unstaged, as: request.farewell)
     return Response(status: .noContent)
   }
 
@@ -136,7 +143,8 @@ struct ConfigResource: Sendable {
         (try? await authority.checkMayReport(on: request.folder, as: credential)) != nil
       if !access.mayReport { relay.clientLog.noteUnreported(user: access.user, of: request.folder) }
       let readsCandidates: Bool? = try? await readsAll(of: CandidateKeys.prefix + request.subject)
-      access.readsCandidates = access.readsSecrets && readsCandidates == true
+      access.readsCandidates =
+        access.readsSecrets && readsCandidates == true && !request.traits.isJob
       return access
     } catch {
       throw ConfigProblem(error)

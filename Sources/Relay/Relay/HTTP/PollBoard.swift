@@ -94,12 +94,14 @@ final class PollBoard: Sendable {
         state.lastID += 1
         return state.lastID
       }
-    return PollTable.Request(
+    var poll = PollTable.Request(
       from: PollTable.Name(user: user, subject: request.subject, instance: instance),
       number: number,
       profile: profile.distinguished(byProcess: Int(request.parent ?? process ?? 0)),
       verdict: request.verdict,
       process: request.process, unusedProcess: .random(in: 1 ... .max))
+    poll.traits = request.traits
+    return poll
   }
 
   /// Updates the record of a request's instance, and returns the version that it must have.

@@ -18,6 +18,7 @@ struct PrefixContent: PollContent, Sendable {
     let body: SharedBody
     let keys: ConfigKeys
     let hasSecrets: Bool
+    let commit = Mutex<CommitFinder.Lookup>(.notStarted)
 
     init(tag: String, body: [UInt8], keys: ConfigKeys) {
       self.tag = tag
