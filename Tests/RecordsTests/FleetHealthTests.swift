@@ -116,6 +116,28 @@ struct FleetHealthTests {
       ])
     for lease in service.processes.keys { try service.end(lease, with: .exit) }
     #expect(service.causes == [.consumerMissing])
+    #expect(service.reading().doubts.obstacles.count == 1)
+  }
+
+  @Test mutating func recordsWithOneNameAreNamed() throws {
+    for _ in 0..<2 { try service.start("web") }
+    #expect(service.causes.isEmpty)
+    #expect(service.reading().report.unchecked.map { $0.contains("are named web") } == [true])
+  }
+
+  @Test(arguments: [false, true])
+  func anInstanceThatDoesNotCountRejectsNothing(isVisitor: Bool) {
+    var record = ConsumerRecord(instance: "old", prefix: "/api/")
+    record.rejected = .init(revision: 5, keys: 1, since: "")
+    record.isVisitor = isVisitor
+    record.isStopping = !isVisitor
+    var adoption = Adoption(of: 5)
+    adoption.goals[ExactText("/api/")] = .init(changedAt: 5)
+    adoption.update(consumers: [record])
+    let report = HealthReport(
+      cluster: ClusterHealth(members: listed(voters: 1), probes: [up(1)]),
+      records: .read(sources: [], consumers: [record]), now: 0)
+    #expect(adoption.progress.total == 0 && report.isHealthy)
   }
 
   @Test mutating func aProgramThatRanBeforeIsBlamedAtOnce() throws {

@@ -2,6 +2,7 @@ import ArgumentParser
 import ConfigModel
 import ConfigSyncClient
 import Logging
+import RecordModel
 import Sidecar
 
 /// Flags of the commands that follow a prefix for a service.
@@ -21,7 +22,14 @@ struct ConsumerOptions: ParsableArguments {
       The name of this instance in 'status'. Staged rollouts select canaries by its hash, or by that \
       of the host name. Default: HOST:PID.
       """)
-  var instance = environment("INSTANCE", "")
+  var instance = DeclaredName(fromVariable: "INSTANCE")
+
+  @Option(
+    name: .customLong("program"),
+    help: ArgumentHelp(
+      "The name of the program, such as web or worker. Each program of a prefix gets a canary.",
+      valueName: "name"))
+  var programName = DeclaredName(fromVariable: "PROGRAM")
 
   @Option(
     help: ArgumentHelp(
@@ -54,6 +62,9 @@ struct ConsumerOptions: ParsableArguments {
     }
     guard !noRecord || (label.isEmpty && recordTTL == nil) else {
       throw ValidationError("--label and --record-ttl can't be combined with --no-record")
+    }
+    guard programName.text.isEmpty || ProgramName.isValid(programName.text) else {
+      throw ValidationError("--program or CONFIGSYNC_PROGRAM must be \(ProgramName.rule)")
     }
     try recordTTL.map(ConsumerOptions.check(recordTTL:))
     _ = try ConsumerOptions.labels(in: label)
@@ -104,7 +115,7 @@ struct ConsumerOptions: ParsableArguments {
     var seen: Set<ExactText> = []
     let distinct: [String] = prefixes.reversed()
       .filter { seen.insert(ExactText(ConfigKeys.folder($0))).inserted }.reversed()
-    var settings = ConsumerSettings(
+    var settings = ConsumerSettings.ofCommand(
       endpoints: feed == nil ? cluster.endpoints.commaSeparated : [], prefix: distinct[0])
     settings.otherPrefixes = Array(distinct.dropFirst())
     (settings.secrets, settings.logger) = (secret, logger)
@@ -114,7 +125,8 @@ struct ConsumerOptions: ParsableArguments {
       return settings
     }
     (settings.credentials, settings.tls) = (try cluster.credentials(), cluster.tls)
-    if noRecord || !instance.isEmpty { settings.instance = noRecord ? nil : instance }
+    if noRecord || !instance.text.isEmpty { settings.instance = noRecord ? nil : instance.text }
+    settings.program = programName.text.isEmpty ? nil : programName.text
     settings.labels = try ConsumerOptions.labels(in: label)
     if let recordTTL { settings.recordLifetime = recordTTL.duration }
     return settings

@@ -10,6 +10,7 @@ func printConsumers(
   guard !records.isEmpty else { return }
   let shown = (records.filter(\.needsAttention) + records.filter { !$0.needsAttention })
     .prefix(mostConsumers)
+  let hasPrograms: Bool = shown.contains { $0.programName != nil }
   let rows = shown.map { record -> [String] in
     let revision: String? = record.accepted.map {
       $0.revision > 0 ? "revision \($0.revision)" : "older"
@@ -20,15 +21,19 @@ func printConsumers(
     let running: String =
       (record.commits?.running?.commit.short ?? revision ?? "none")
       + (record.candidate.map { " (canary, \($0.commit.short) \($0.verdict.rawValue))" } ?? "")
-    return [
-      record.instance, record.prefix, canary ?? running,
+    let role: String =
+      record.isVisitor == true ? " (visitor)" : record.isStopping == true ? " (stopping)" : ""
+    return [record.instance + role] + (hasPrograms ? [record.programName ?? "-"] : []) + [
+      record.prefix, canary ?? running,
       record.accepted.map { ago($0.since) } ?? "-",
       record.rejected.map { "\(record.rejectedChange), \(ago($0.since))" } ?? "-",
     ]
   }
   print()
+  let header: [String] =
+    ["CONSUMER"] + (hasPrograms ? ["PROGRAM"] : []) + ["PREFIX", "COMMIT", "SINCE", "REJECTED"]
   printTable(
-    [["CONSUMER", "PREFIX", "COMMIT", "SINCE", "REJECTED"]] + rows.map { $0.map(printableLine) })
+    [header] + rows.map { $0.map(printableLine) })
   if records.count > shown.count {
     let hidden: Int = records.map(\.weight).reduce(0, +) - shown.map(\.weight).reduce(0, +)
     print("and \(hidden) more: use -o json to list all")
@@ -52,7 +57,7 @@ func printConsumers(
 }
 
 extension ConsumerRecord {
-  fileprivate var needsAttention: Bool { rejected != nil || obstacle != nil }
+  fileprivate var needsAttention: Bool { counts && (rejected != nil || obstacle != nil) }
 
   fileprivate var rejectedChange: String {
     guard let commits, let latest = commits.suspects.first else {

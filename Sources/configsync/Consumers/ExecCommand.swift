@@ -84,7 +84,8 @@ struct ExecCommand: AsyncParsableCommand {
       cluster, logging.makeLogger("exec"), feed: local.feed(advice: standIns))
     settings.cache = last.preparedCache()
     settings.quietPeriod = quietPeriod?.duration ?? (local.repo == nil ? .seconds(1) : .zero)
-    if envFile != nil { settings.retryPause = SidecarLimits.retryPause }
+    // Only a file that could not be written is worth another try. A program is never restarted for one.
+    if envFile == nil { settings.retryPause = nil }
     // A program that can't be run has exit codes of its own.
     let result: Result<Int32, ProgramError> = try await settings.explaining {
       do {
@@ -124,6 +125,7 @@ struct ExecCommand: AsyncParsableCommand {
     settings.envFile = envFile
     envFile.map(PrivateData.ignore(file:))
     settings.followsChanges = !once
+    settings.isDeclared = keys.instance.isFromFlag || keys.programName.isFromFlag
     settings.fallsBack = rollout.fallback
     settings.stagger = rollout.stagger.map { slots in
       ProgramSettings.Stagger(

@@ -10,7 +10,8 @@ struct SinkCommand: AsyncParsableCommand {
     abstract: "Keep ConfigMaps and Secrets in sync with keys, and restart workloads.",
     discussion: """
       Each sink of the config file is a consumer in 'status' and 'wait'. If new data makes a \
-      healthy workload fail, its objects get their previous data back. Runs until interrupted.
+      healthy workload fail, the sink rejects it. With 'fallback: true', its objects also get their \
+      previous data back. Runs until interrupted.
 
       Example:
         configsync sink --config sinks.yaml
@@ -44,7 +45,8 @@ struct SinkCommand: AsyncParsableCommand {
   func run() async throws {
     let logger: Logger = logging.makeLogger("sink")
     let file: SinkFile = try readConfigFile(at: config, with: SinkFileReader.read)
-    var settings = ConsumerSettings(endpoints: cluster.endpoints.commaSeparated, prefix: "")
+    var settings = ConsumerSettings.ofCommand(
+      endpoints: cluster.endpoints.commaSeparated, prefix: "")
     settings.credentials = try cluster.credentials()
     settings.tls = cluster.tls
     settings.recordLifetime = recordTTL.duration

@@ -39,7 +39,7 @@ struct WaitCommand: AsyncParsableCommand {
 
   @Option(
     help:
-      "The minimum number of running consumers. If you give it, silent instances are only named. Default: 1."
+      "The minimum number of running consumers. If you give it, silent instances beside running ones are only named. Default: 1."
   )
   var atLeast: Int?
 
@@ -151,6 +151,8 @@ struct WaitCommand: AsyncParsableCommand {
       let obstacle =
         rollout.behind.isEmpty
         ? "expected \(counted(wanted, "consumer")) of \(consumers ?? ""), found \(rollout.readyInstances)"
+          + (rollout.visitors.isEmpty
+            ? "" : "; visitors don't count: " + shortList(of: rollout.visitors.map(\.instance)))
         : "still waiting for \(counted(ConsumerRecord.countInstances(of: rollout.behind), "consumer"))"
       guard rollout.isDecided(minimumInstances: wanted) else {
         progress.obstacle.withLock { $0 = obstacle }
@@ -230,7 +232,7 @@ struct WaitCommand: AsyncParsableCommand {
     }
     notes +=
       doubts.unknown.map { "not counted toward --at-least: " + $0 }
-      + doubts.notes.map { "not checked: " + $0 }
+      + doubts.notes.map { "not checked: " + $0 } + doubts.visitors.map { "not counted: " + $0 }
     if rosters.contains(where: \.isSampled), !reports.includesSharedRelays {
       notes.append(
         "shared relays were not checked, so consumers behind a failed one may not be counted. Let this user read \(ReservedKeys.consumers())RELAY_PREFIX/\(RelayRecord.directory)"

@@ -47,6 +47,8 @@ struct StatusPrinter {
     }
     if let relays: [RelayRecord] = status.relays { printRelays(relays) }
     printConsumers(status.consumers ?? [], style)
+    if !status.consumerNotes.isEmpty { print() }
+    for note in status.consumerNotes { print(printableLine(note)) }
     printHealth(status.health)
     guard !status.events.isEmpty else { return }
     print()

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Compiler
 import ConfigSyncClient
+import Daemon
 import RecordModel
 import Records
 
@@ -31,14 +32,17 @@ struct RolloutCommand: AsyncParsableCommand {
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
     func run() async throws {
-      let sources: [SourceStatus] = try await cluster.withReadingClient { [source] client in
+      let (sources, jobs) = try await cluster.withReadingClient { [source, cluster] client in
         if let source {
           try await client.checkSource(
             source, or: "run 'configsync source list' to see all sources")
         }
         let all: [SourceStatus] = try await client.records().statuses()
-        return try await client.markingUnattendedRollouts(
-          in: all.filter { source == nil || $0.name == source })
+        return (
+          try await client.markingUnattendedRollouts(
+            in: all.filter { source == nil || $0.name == source }),
+          try await client.strayJobs(seenBy: cluster.operatorName)
+        )
       }
       let rollouts: [RolloutStatus] = sources.flatMap(\.rollouts.all)
       let unreadable: SourceStatus? = sources.first(where: \.isRolloutUnreadable)
@@ -52,12 +56,19 @@ struct RolloutCommand: AsyncParsableCommand {
           RolloutPrinter(rollout: rollout, style: color.style()).show()
         }
       }
+      for job in jobs { printError("configsync: " + printableLine(job)) }
       if rollouts.contains(where: \.isUnhealthy) { throw CommandFailure(.no, "") }
     }
   }
 }
 
 extension ConfigClient {
+  /// Returns a line for each job on a withdrawn candidate whose record the user may read.
+  func strayJobs(seenBy user: String?) async throws -> [String] {
+    try await strayJobs(
+      in: readableReports(user: user, consistency: .linearizable), consistency: .linearizable)
+  }
+
   /// Marks the rollouts whose lease has expired as stalled.
   func markingUnattendedRollouts(in sources: [SourceStatus]) async throws -> [SourceStatus] {
     var sources: [SourceStatus] = sources

@@ -94,6 +94,10 @@ struct RolloutControl: Sendable {
       }
     }
     try await awaitWithdrawal()
+    // The abort has succeeded, even if the jobs can't be read.
+    for job in (try? await client.strayJobs(seenBy: options.cluster.operatorName)) ?? [] {
+      printError("configsync: " + printableLine(job))
+    }
     return change(
       "abort", commit, "aborted the rollout of \(commit.short); the live keys are unchanged")
   }

@@ -19,12 +19,26 @@ struct RolloutPrinter {
       print()
       printTable(table.map { $0.map(printableLine) })
     }
+    if !notes.isEmpty { print() }
+    for note in notes { print(printableLine(note)) }
     let unlisted: Int = record.queueLength - record.queue.count
     if unlisted > 0 { print("\nand \(counted(unlisted, "more queued commit"))") }
     if let problem = rollout.problem, rollout.phase == .failed {
       print("\nfix: \(printableLine(problem.fix))")
     }
     if rollout.phase == .approval { printApprovals() }
+  }
+
+  /// The lines about the instances and programs that don't try the candidate.
+  private var notes: [String] {
+    let visitors: [String] = record.prefixes.compactMap { found in
+      found.visitors.map {
+        "visitors of \(found.prefix), never canaries: \($0.joined(separator: ", "))"
+      }
+    }
+    let untried: [String] = (record.untriedPrograms ?? []).map(\.text)
+    guard rollout.phase != .failed, !untried.isEmpty else { return visitors }
+    return visitors + ["untried so far: " + untried.joined(separator: ", ")]
   }
 
   private func printApprovals() {
@@ -127,13 +141,18 @@ extension RolloutSettings.Step {
   }
 }
 
+extension RolloutRecord.Program {
+  fileprivate var text: String { "\(name) of \(folder)" }
+}
+
 extension RolloutOutcome {
   /// The way through the gate for people, such as "rollout skipped by ada: incident 42".
   var summary: String {
     let cause: String = reason.map { ": \($0)" } ?? ""
+    let missed: [String] = (untried ?? []) + (untriedPrograms ?? []).map(\.text)
     return switch result {
     case .passed:
-      "rollout passed\(untried.map { ", untried for " + $0.joined(separator: ", ") } ?? "")"
+      "rollout passed" + (missed.isEmpty ? "" : ", untried for " + missed.joined(separator: ", "))
         + (by.map { ", approved by \($0)" } ?? "") + cause
     case .skipped: "rollout skipped" + (by.map { " by \($0)" } ?? "") + cause
     case .reverted: "applied without a rollout: it restores an earlier live state"

@@ -6,10 +6,12 @@ package import RecordModel
 package struct HealthReport: Sendable {
   /// The records that were read from the store.
   package enum Reading: Sendable {
-    /// - Parameter consumers: nil if the user may not read their records.
+    /// - Parameters:
+    ///   - consumers: nil if the user may not read their records.
+    ///   - strayJobs: see `RecordReader.strayJobs(among:)`.
     case read(
       sources: [SourceStatus], consumers: [ConsumerRecord]?, relays: [RelayRecord] = [],
-      backup: BackupRecord? = nil, rosters: [Roster] = [])
+      backup: BackupRecord? = nil, rosters: [Roster] = [], strayJobs: [String] = [])
     case failed(reason: String)
     /// The caller asked only about the members.
     case skipped
@@ -26,6 +28,8 @@ package struct HealthReport: Sendable {
   package private(set) var problems: [HealthProblem]
   /// The parts about which this report says nothing, each with the reason.
   package var unchecked: [String] { uncheckedParts + notices.map { "\($0.message) (\($0.fix))" } }
+  /// A line for each prefix that has visitors.
+  package private(set) var visitorNotes: [String] = []
   private var uncheckedParts: [String] = []
   /// The missing relays without silent instances.
   private var notices: [HealthProblem] = []
@@ -49,7 +53,7 @@ package struct HealthReport: Sendable {
         HealthProblem(
           cause: .recordsUnreadable, message: "the state of sources and consumers can't be read",
           detail: reason, fix: "resolve the problems of the cluster first"))
-    case .read(let sources, let consumers, let relays, let backup, let rosters):
+    case .read(let sources, let consumers, let relays, let backup, let rosters, let strayJobs):
       self.backup = backup
       self.relays = relays
       hasRecords = true
@@ -57,15 +61,17 @@ package struct HealthReport: Sendable {
       self.consumers = consumers
       problems += [cluster.closedProblem].compactMap(\.self)
       problems += sources.flatMap { $0.problems(now: now) }
-      problems += HealthReport.problems(of: consumers ?? [], now: now)
-      problems += [HealthReport.strandedProblem(of: consumers ?? [], beside: sources)]
-        .compactMap(\.self)
+      let counted: [ConsumerRecord] = consumers?.filter(\.counts) ?? []
+      problems += HealthReport.problems(of: counted, now: now)
+      problems += [HealthReport.strandedProblem(of: counted, beside: sources)].compactMap(\.self)
+      uncheckedParts += strayJobs
+      visitorNotes = rosters.compactMap(\.visitorNote)
       for roster in rosters {
         let failures: [Roster.Failure] = roster.openFailures(now: now)
         problems +=
           failures.compactMap(\.problem) + [roster.silenceProblem].compactMap(\.self)
           + roster.namesakeProblems(among: consumers ?? [])
-        uncheckedParts += failures.filter { $0.problem == nil }.map(\.text)
+        uncheckedParts += failures.filter { $0.problem == nil }.map(\.text) + roster.caveats
         if roster.silenceProblem == nil, let silence: String = roster.silence {
           uncheckedParts.append(silence)
         }
@@ -239,7 +245,7 @@ package struct HealthReport: Sendable {
       prefixes: stranded.prefixes)
   }
 
-  private static func label(of consumers: [ConsumerRecord]) -> String {
+  static func label(of consumers: [ConsumerRecord]) -> String {
     var seen: Set<String> = []
     let consumers: [ConsumerRecord] = consumers.filter {
       $0.instances != nil || seen.insert($0.instance).inserted

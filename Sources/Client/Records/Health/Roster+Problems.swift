@@ -12,6 +12,33 @@ extension Roster {
       "consumer \(shortList(of: names, limit: 10)) of \(oneLine(prefix)) stopped reporting\(route), and may miss commits"
   }
 
+  /// Names the visitors; nil if there are none.
+  package var visitorNote: String? {
+    guard !visitors.isEmpty else { return nil }
+    let names: [String] = visitors.map { oneLine($0, bytes: HealthLimits.nameBytes) }
+    return "\(shortList(of: names, limit: 10)) of \(oneLine(prefix)): "
+      + "exec in a terminal is a visitor; pass --program if it runs a service"
+  }
+
+  /// The facts that may hide a failure, although they are no problem: records that share a name, and crashing pods.
+  package var caveats: [String] {
+    let sinks: Set<String> = Set(instances(.running).filter { $0.isPermanent == true }.map(\.name))
+    let names: [String] = running.filter { $0.instances == nil }.map(\.instance)
+    let shared: [String] = Dictionary(grouping: names, by: \.self)
+      .filter { $0.value.count > 1 && !sinks.contains($0.key) }.keys.sorted()
+      .map { oneLine($0, bytes: HealthLimits.nameBytes) }
+    let namesakes: String =
+      "several records of \(oneLine(prefix)) are named \(shortList(of: shared, limit: 10)), "
+      + "so a process was killed and restarted, or instances share a name"
+    let crashes: [String] = running.filter { $0.firstPrefix == nil }.compactMap { sink in
+      sink.crashingPods.map {
+        "sink \(oneLine(sink.instance, bytes: HealthLimits.nameBytes)) has pods that keep crashing: "
+          + oneLine($0)
+      }
+    }
+    return (shared.isEmpty ? [] : [namesakes]) + crashes
+  }
+
   /// Returns a problem for each sink that runs twice. One process would hide the end of the other.
   func namesakeProblems(among consumers: [ConsumerRecord]) -> [HealthProblem] {
     instances(.running).filter { entry in

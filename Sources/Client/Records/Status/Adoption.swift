@@ -62,6 +62,8 @@ package struct Adoption: Sendable, Encodable {
   package private(set) var ready: [ConsumerRecord] = []
   package private(set) var rejecting: [ConsumerRecord] = []
   package private(set) var behind: [ConsumerRecord] = []
+  /// The visitors, which are in none of those.
+  package private(set) var visitors: [ConsumerRecord] = []
   /// The goal of each prefix, or of its key for a consumer that follows that too. A consumer whose prefix has none is behind.
   package var goals: [ExactText: Goal] = [:]
 
@@ -80,7 +82,9 @@ package struct Adoption: Sendable, Encodable {
   }
 
   /// Replaces the known consumers.
-  package mutating func update(consumers: [ConsumerRecord]) {
+  package mutating func update(consumers all: [ConsumerRecord]) {
+    let consumers: [ConsumerRecord] = all.filter(\.counts)
+    visitors = all.filter { $0.isVisitor == true }
     let outdated: Set<Rejection> = Set(
       consumers.filter { standing(of: $0) == .behind }.compactMap(Rejection.init))
     let groups: [Standing: [ConsumerRecord]] = Dictionary(grouping: consumers) { consumer in

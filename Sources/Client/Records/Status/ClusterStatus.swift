@@ -78,6 +78,8 @@ package struct ClusterStatus: Sendable, Encodable {
   package let sources: [Source]
   /// The lines for people about the scopes of sources, and about consumers that are wider than those.
   package let scopeNotes: [String]
+  /// The lines for people about visitors, and about library instances without a declared program.
+  package let consumerNotes: [String]
   /// The running consumers; nil if the user may not read their records.
   package var consumers: [ConsumerRecord]?
   /// The running relays; nil if there are none, or if the user may not read their records.
@@ -105,6 +107,7 @@ package struct ClusterStatus: Sendable, Encodable {
         report.widerConsumers(of: source)?.note,
       ].compactMap(\.self)
     }
+    consumerNotes = report.visitorNotes.map { "not counted: " + $0 } + report.undeclaredProgramNotes
     consumers = report.consumers
     health = HealthSummary(report)
     members = cluster.members.map(Member.init) + cluster.strayEndpoints.map(Member.init)

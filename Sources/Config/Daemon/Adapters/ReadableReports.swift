@@ -14,6 +14,10 @@ package struct ReadableReports: Sendable {
     return ConsumerRecord.all(in: newestFirst.map { ($0.key, $0.value, $0.lease) })
   }
 
+  package var jobsOnCandidates: [ConsumerRecord] {
+    ConsumerRecord.jobsOnCandidates(in: items.map { ($0.key, $0.value, $0.lease) })
+  }
+
   package func rosters(in origin: StoreOrigin) -> [Roster] {
     Roster.all(
       in: items.filter {

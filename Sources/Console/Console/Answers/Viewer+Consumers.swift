@@ -66,12 +66,19 @@ extension Viewer {
       }.map { ($0.key, $0.content.bytes, $0.createRevision, $0.modRevision) },
       consumers: consumers
     ).filter { readable.contains(Array($0.prefix.utf8)) }
+    let jobs: [ConsumerRecord] = ConsumerRecord.jobsOnCandidates(
+      in: items.map { ($0.key, $0.content.bytes, $0.lease) }
+    ).filter { job in
+      readable.contains(Array(job.prefix.utf8))
+        && sources.contains { $0.name == job.candidate?.source }
+    }
     return .read(
       sources: sources.map(\.status),
       consumers: try await addingCommits(to: consumers),
       relays: relayRecords(in: items),
       backup: backup.first.map { BackupRecord(stored: $0.content.bytes) },
-      rosters: try await records.addingCommits(to: rosters, of: sources.map(\.name)))
+      rosters: try await records.addingCommits(to: rosters, of: sources.map(\.name)),
+      strayJobs: try await records.strayJobs(among: jobs))
   }
 
   private func relayRecords(in items: [StoredItem]) -> [RelayRecord] {
@@ -114,7 +121,7 @@ extension Viewer {
       return try await allConsumers(from: offset)
     }
     let (revision, records) = try await (
-      revision(query["revision"]), addingCommits(to: consumerRecords())
+      revision(query["revision"]), addingCommits(to: consumerRecords().filter(\.counts))
     )
     var keys = query["key"].map { [Array($0.utf8)] } ?? []
     if keys.isEmpty, !records.isEmpty {

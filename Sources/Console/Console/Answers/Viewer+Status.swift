@@ -111,7 +111,7 @@ extension Viewer {
         attention.append(try await self.attention(for: state, of: source))
       }
     }
-    let rejecting = (report.consumers ?? []).filter { $0.rejected != nil }
+    let rejecting = (report.consumers ?? []).filter { $0.rejected != nil && $0.counts }
     if !rejecting.isEmpty {
       let first = rejecting.prefix(StateRecord.namedKeys).map { ConsumerRow($0, .rejected) }
       attention.append(
