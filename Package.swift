@@ -157,7 +157,7 @@ targets += module("Importer", in: .config, ["Compiler", "ConfigModel", "HostSyst
 targets += module(
   "Reconciler", in: .config,
   ["HostSystem", "Compiler", "ConfigModel", "RecordModel", "Records", "StoreModel"],
-  testing: [ordered])
+  testing: ["RelayCore", ordered])
 
 // Layer 3: edge.
 targets += module("EtcdBackup", in: .member, ["BinaryCoding", "EtcdProtos", "Store", protobuf])
@@ -341,6 +341,9 @@ targets += [
     name: "jsonnet-worker", dependencies: ["CAllocator", "Jsonnet"], path: "Tests/jsonnet-worker",
     swiftSettings: strict),
   .executableTarget(
+    name: "swift-probe", dependencies: ["ConfigSyncClient"], path: "Tests/SwiftProbe",
+    swiftSettings: strict),
+  .executableTarget(
     name: "compile-bench",
     dependencies: ["CacheStorage", "Compiler", "ConfigModel", "GitSource"],
     path: "Tests/Benchmarks/CompileBench", swiftSettings: strict),
@@ -356,6 +359,7 @@ targets += [
       "configsync", "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient", "Daemon",
       "HostSystem",
       "Identity", "JSONSchema", "Records", "ServerSettings", "Sidecar", "TestSupport",
+      "swift-probe",
     ],
     exclude: scenarioFiles(),
     swiftSettings: strict),

@@ -9,10 +9,10 @@ import Testing
 /// 2. New instances never take the candidate away from all of the longest-running canaries.
 /// 3. A step selects little more than its share.
 @Suite(.slow) struct FleetModelTests {
-  private static let seeds: UInt64 =
+  static let seeds: UInt64 =
     ProcessInfo.processInfo.environment["MODEL_SEEDS"].flatMap { UInt64($0) } ?? 18
 
-  private static let first: UInt64 =
+  static let first: UInt64 =
     ProcessInfo.processInfo.environment["MODEL_FIRST"].flatMap { UInt64($0) } ?? 1
 
   @Test func noHarmfulValuePasses() async throws {

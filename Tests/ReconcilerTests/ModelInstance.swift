@@ -10,21 +10,24 @@ struct ModelInstance {
   private var published: ConsumerRecord?
   private var canary: CanaryState
 
+  /// - Parameter adjust: changes the record, as flags and the terminal do.
   init(
     name: String, prefix: String, draw: Draw, lease: Int64, isJob: Bool, program: UInt8 = 1,
-    at now: Int64
+    at now: Int64, adjust: (inout ConsumerRecord) -> Void = { _ in }
   ) {
-    let profile = CanaryProfile(
-      name: name, draw: draw, labels: [:], leaseSeconds: MonitoredFleet.leaseSeconds)
     self.lease = lease
     start = now
-    canary = CanaryState(profile: profile)
-    canary.noteLive(.pending)
     record = ConsumerRecord(instance: name, prefix: prefix)
-    record.canary = profile
     record.program = ProgramTag(rawValue: program)
     record.isJob = isJob ? true : nil
     record.accepted = .init(revision: 1, keys: 1, since: "")
+    adjust(&record)
+    var profile = CanaryProfile(
+      name: name, draw: draw, labels: [:], leaseSeconds: MonitoredFleet.leaseSeconds)
+    profile.isInTerminal = record.isInTerminal
+    record.canary = profile
+    canary = CanaryState(profile: profile)
+    canary.noteLive(.pending)
   }
 
   private var markerKey: String { ReservedKeys.trial(of: record.prefix, lease: lease) }
@@ -68,9 +71,11 @@ struct ModelInstance {
     at now: Int64
   ) throws {
     for entry in RecentInstance.entries(
-      of: record, after: farewell, since: (time: start, revision: nil), now: now)
+      of: record, after: farewell, since: (time: start, revision: record.accepted?.revision),
+      now: now)
     {
       if farewell != nil { fleet.target.remove(entry.slotKey) }
+      for key in entry.clearedKeys { fleet.target.remove(key) }
       try fleet.put(entry, at: entry.key)
     }
   }
@@ -83,6 +88,7 @@ struct ModelInstance {
     try enter(last, after: farewell, in: fleet, at: now)
     guard farewell == .crash, var marker else { return fleet.target.remove(markerKey) }
     marker.crashed = [lease]
+    marker.crashes = [TrialMarker.Crash(id: lease, of: record)]
     try fleet.put(marker, at: markerKey)
   }
 }

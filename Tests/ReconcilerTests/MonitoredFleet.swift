@@ -49,9 +49,11 @@ struct MonitoredFleet {
   /// - Parameters:
   ///   - changes: the folders that each commit changes. The commits are numbered from 1.
   ///   - count: the number of instances of the API, whose leases and draws are 1, 2 and so on.
+  ///   - programs: those that the check `errors` covers.
   init(
     steps: [RolloutSettings.Step] = [step(1), step(50)], changes: [[String]] = [[api]],
-    count: Int64 = 10, delay: Duration = .zero, _ adjust: (inout RolloutSettings) -> Void = { _ in }
+    count: Int64 = 10, delay: Duration = .zero, programs: [String]? = nil,
+    _ adjust: (inout RolloutSettings) -> Void = { _ in }
   ) throws {
     let clock: ReconcilerClock = ReconcilerClock(
       now: { [time] in time.uptime.withLock { $0.components.seconds } }, offset: { _, _ in 0 },
@@ -60,6 +62,7 @@ struct MonitoredFleet {
     reconciler.rollout.checks["errors"] = RolloutCheck(delay: delay, interval: .seconds(3)) {
       CheckReading(name: $0.name, folder: $0.folder, result: .unknown)
     }
+    reconciler.rollout.checks["errors"]?.programs = programs
     self.reconciler = reconciler
     monitor = RolloutMonitor(reconciler, source: "acme")
     var settings: RolloutSettings = RolloutSettings(folders: ["/*/*/"], steps: steps)
@@ -90,6 +93,7 @@ struct MonitoredFleet {
     target.state.withLock { $0.items[Array(key.utf8)]?.lease = lease }
   }
 
+  var revision: Int64 { target.revision }
   var stored: RolloutRecord? { get throws { try read(ReservedKeys.rollout(of: "acme")) } }
   var record: RolloutRecord { get throws { try #require(try stored) } }
   var decision: RolloutDecision? { get throws { try read(ReservedKeys.decision(of: "acme")) } }

@@ -71,8 +71,11 @@ struct PrometheusCheck: Sendable {
       }
     } catch {
       reading.result = .unknown
-      reading.reason = oneLine(
-        ((error as? PrometheusServer.Failure)?.reason ?? "\(error)") + subject)
+      let failure: PrometheusServer.Failure? = error as? PrometheusServer.Failure
+      let advice: String =
+        failure?.isEmpty == true && request.coversAllPrograms && query.uses(.canary)
+        ? "; if only some programs have the metric, list them in the check's 'programs'" : ""
+      reading.reason = oneLine((failure?.reason ?? "\(error)") + subject + advice)
     }
     return reading
   }

@@ -9,6 +9,8 @@ struct PrometheusServer: Sendable {
     var reason: String
     /// True if the server can't parse or evaluate this query.
     var isInvalidQuery: Bool = false
+    /// True if the query matches no series.
+    var isEmpty: Bool = false
   }
 
   /// The most bytes of the server's own text in a reason.
@@ -83,7 +85,9 @@ struct PrometheusServer: Sendable {
     guard let values: [Double] = result.values else {
       throw Failure(reason: "the query must return a scalar or an instant vector of numbers")
     }
-    guard !values.isEmpty else { throw Failure(reason: "the query returned no data") }
+    guard !values.isEmpty else {
+      throw Failure(reason: "the query returned no data", isEmpty: true)
+    }
     return values
   }
 }

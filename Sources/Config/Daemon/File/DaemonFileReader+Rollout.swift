@@ -42,6 +42,7 @@ extension DaemonFileReader {
     var max: Double?
     var delay: Duration?
     var interval: Duration?
+    var programs: [String]?
     for member in members(entry.value, "a check") {
       switch member.key {
       case "prometheus", "http": endpoint = self.endpoint(member.value, named: member.key)
@@ -51,7 +52,10 @@ extension DaemonFileReader {
         if max?.isFinite != true { invalid(member.value.span, "max must be a number") }
       case "delay": delay = duration(member, from: .zero)
       case "interval": interval = duration(member, from: .milliseconds(100))
-      default: unknown(member, among: ["delay", "http", "interval", "max", "prometheus", "query"])
+      case "programs": programs = programNames(in: member.value)
+      default:
+        unknown(
+          member, among: ["delay", "http", "interval", "max", "programs", "prometheus", "query"])
       }
     }
     let isHTTP: Bool = entry.value["http"] != nil
@@ -67,6 +71,7 @@ extension DaemonFileReader {
     var check = RolloutCheck(
       delay: delay ?? .zero, interval: interval ?? .seconds(30),
       evaluate: HTTPCheck(endpoint: endpoint, max: max).reading)
+    check.programs = programs
     if let query, let max {
       let server = PrometheusServer(
         endpoint: endpoint, parameters: pairs("parameters", in: entry.value["prometheus"]))
@@ -75,6 +80,20 @@ extension DaemonFileReader {
       }
     }
     return (check, endpoint)
+  }
+
+  private mutating func programNames(in value: ConfigValue) -> [String]? {
+    guard case .sequence(let items) = value.content, !items.isEmpty else {
+      invalid(value.span, "programs must be a list of declared programs, such as [web]")
+      return nil
+    }
+    return items.compactMap { item in
+      guard let name: String = text(item, "a program") else { return nil }
+      if !ProgramName.isValid(name) {
+        invalid(item.span, "a program's name must be \(ProgramName.rule)")
+      }
+      return name
+    }
   }
 
   /// Reads a map of strings, in the order of the file.

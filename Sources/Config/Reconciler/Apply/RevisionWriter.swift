@@ -98,6 +98,7 @@ struct RevisionWriter {
     record.delegated = settings.delegated
     record.directory = inputs.source.directory
     record.rollout = publication.outcome
+    record.staged = (inputs.rollout.settings ?? settings.rollout)?.folders
     record.files = publication.files
     record.replayEnd = publication.replayEnd
     record.changesScope = publication.changesScope ? true : nil

@@ -60,7 +60,7 @@ extension StoreValidator {
         trailers: try await verdict.trailers())
   }
 
-  /// Returns an error for each commit that the keys' former source has rejected, if its change would go live now.
+  /// Returns an error for each commit that the keys' previous source has rejected, if its change would go live now.
   /// Rejections and failed rollouts belong to one source, so nothing else would stop it.
   private func errors(
     publishing keys: KeySpace, at commit: CommitID, rejectedBy source: String

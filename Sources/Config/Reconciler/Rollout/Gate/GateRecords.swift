@@ -272,6 +272,10 @@ final class GateRecords {
     outcome?.reason = record.skip?.reason
     let untried: [String] = record.untried?.filter(listed.folders.contains) ?? []
     if record.skip == nil, !untried.isEmpty { outcome?.untried = untried }
+    let programs: [RolloutRecord.Program] = (record.untriedPrograms ?? []).filter {
+      listed.folders.contains($0.folder) && !untried.contains($0.folder)
+    }
+    if record.skip == nil, !programs.isEmpty { outcome?.untriedPrograms = programs }
     // A skip may include commits that change the candidate's keys again. Canaries must not mix the two.
     if record.skip != nil { record.candidateKeys = 0 }
     var edits: StoreTransaction =

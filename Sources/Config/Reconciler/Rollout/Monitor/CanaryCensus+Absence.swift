@@ -1,4 +1,5 @@
 import RecordModel
+import Records
 
 /// The treatment of a prefix without running instances: it waits for one bake, and then passes as untried.
 extension CanaryCensus {
@@ -35,7 +36,7 @@ extension CanaryCensus {
         entry.attempt == rollout.attempt && entry.isJob != true
           && group.finishers[entry.program] == nil && roster.works(entry.program)
       }
-      let rejecter: RecentInstance? = roster.instances(.rejected).first {
+      let rejecter: RecentInstance? = roster.failedCanaries.first {
         $0.commit == group.commit && group.finishers[$0.program] == nil
       }
       if let last: RecentInstance = quitter ?? rejecter {
@@ -58,17 +59,31 @@ extension CanaryCensus {
     return folders.isEmpty ? nil : folders
   }
 
-  /// See `RolloutRecord.baselines`.
-  var baselines: [String: [String]]? {
-    let folders: [String] = rollout.commits.flatMap(\.folders).filter {
-      !rollout.settings.checks(for: $0).isEmpty
-    }
-    guard rollout.lease == nil, !folders.isEmpty else { return rollout.baselines }
-    return Dictionary(
-      folders.map {
-        ($0, Array(Set(instances(of: $0).map(\.name)).sorted().prefix(MonitorLimits.namedCanaries)))
+  /// See `RolloutRecord.untriedPrograms`.
+  ///
+  /// - Parameter now: seconds since 1970.
+  func untriedPrograms(now: Int64) -> [RolloutRecord.Program]? {
+    let before: [RolloutRecord.Program] =
+      rollout.lease == nil ? recentPrograms(now: now) : rollout.untriedPrograms ?? []
+    let programs: [RolloutRecord.Program] = before.filter { program in
+      !groups.contains { group in
+        group.folders.contains(program.folder)
+          && (group.finishers[program.tag] != nil
+            || group.instances.contains { $0.hasAccepted && $0.service.program == program.tag })
       }
-    ) { $1 }
+    }
+    return programs.isEmpty ? nil : programs
+  }
+
+  private func recentPrograms(now: Int64) -> [RolloutRecord.Program] {
+    rollout.commits.flatMap(\.folders).sorted().flatMap { folder in
+      groups.filter { $0.folders.contains(folder) }
+        .flatMap { $0.roster?.recentPrograms(now: now) ?? [] }.uniqued(by: \.program)
+        .prefix(MonitorLimits.namedPrograms).map {
+          RolloutRecord.Program(
+            folder: folder, tag: $0.program, name: oneLine($0.label, bytes: 100))
+        }
+    }
   }
 }
 

@@ -12,6 +12,11 @@ struct RolloutFault {
   }
 }
 
+extension RolloutFault {
+  /// The end of the reason if a library's exits may be those of a job that has finished.
+  static let jobAdvice: String = "; if the program is a job, declare that with CONFIGSYNC_ONCE=1"
+}
+
 /// A reason why a rollout is not known to be healthy.
 struct RolloutDoubt {
   var reason: String
@@ -34,6 +39,9 @@ extension CanaryCensus.Group {
     counts.accepted = instances.count(where: \.hasAccepted)
     counts.rejected = instances.count(where: \.hasRejected)
     counts.lost = lost.count + silent.count
+    if let visitors: [String] = roster?.visitors, !visitors.isEmpty {
+      counts.visitors = visitors.prefix(MonitorLimits.namedPrograms).map { oneLine($0, bytes: 100) }
+    }
     return counts
   }
 }
@@ -55,9 +63,11 @@ extension CanaryCensus {
       let more: String = failed > 1 ? " (\(failed) canaries failed)" : ""
       guard let first: Instance = rejecting.first else {
         let name: String = quoted(group.lost.first ?? "")
+        let advice: String =
+          group.lost.contains(where: unexplainedExits.contains) ? RolloutFault.jobAdvice : ""
         return RolloutFault(
           .crashed, of: commit,
-          "canary \(name) of \(group.prefix) crashed\(more)")
+          "canary \(name) of \(group.prefix) crashed\(more)" + advice)
       }
       // The reason may quote a value.
       let cause: String =
@@ -133,29 +143,6 @@ extension CanaryCensus {
         reason: "\(canaries.count - alive.count) of \(canaries.count) canaries of "
           + "\(group.prefix) have not responded since the bake ended",
         commit: group.commit, grace: grace)
-    }
-  }
-
-  /// Returns a request of each check for each staged folder that has a selected instance.
-  ///
-  /// Only instances that run the candidate are named as canaries. The baseline has all unselected instances,
-  /// even older ones.
-  var checkRequests: [CheckRequest] {
-    guard !rollout.settings.allChecks.isEmpty else { return [] }
-    return rollout.commits.flatMap(\.folders).flatMap { folder -> [CheckRequest] in
-      let instances = instances(of: folder)
-      guard instances.contains(where: \.isSelected) else { return [] }
-      let canaries: Set<String> = Set(instances.filter(\.hasAccepted).compactMap(\.profile?.name))
-      let baseline: Set<String> = Set(instances.filter { !$0.isSelected }.map(\.name))
-      let added: [String] = instances.filter { $0.hasAccepted && $0.isAdded }.map(\.name)
-      return rollout.settings.checks(for: folder).map { name in
-        var request = CheckRequest(
-          name: name, folder: folder, canaries: canaries.sorted(), baseline: baseline.sorted())
-        request.added = added.uniqued(by: \.self)
-        request.startedAt = rollout.startedAt
-        request.former = rollout.baselines?[folder] ?? []
-        return request
-      }
     }
   }
 

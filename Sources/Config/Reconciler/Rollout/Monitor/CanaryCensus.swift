@@ -14,18 +14,22 @@ struct CanaryCensus {
     let rejectsLive: Bool
     /// True if the consumer has accepted live keys, and has rejected none since.
     let isHealthy: Bool
+    let isLibrary: Bool
 
     init(of record: ConsumerRecord) {
       instance = record.instance
       canaryName = record.canary?.name
       rejectsLive = record.rejected != nil
       isHealthy = record.isHealthy
+      isLibrary = record.isLibrary == true
     }
   }
 
   /// The identity of the instances that can vouch for each other.
   struct Service: Hashable {
     var program: ProgramTag?
+    /// The declared name of the program. Two names may have the same tag.
+    var name: String?
     var prefixes: Set<ExactText> = []
   }
 
@@ -67,6 +71,8 @@ struct CanaryCensus {
     var lost: [String] = []
     var silent: [String] = []
     var roster: Roster?
+    /// See `Selection.skipsTerminals`.
+    var skipsTerminals: Bool = false
     /// The programs that have exited with 0 both on the candidate and on the live keys, each with an instance's name.
     var finishers: [ProgramTag?: String] = [:]
     /// The staged folders whose changes the prefix shows.
@@ -97,6 +103,8 @@ struct CanaryCensus {
   let unreachable: Set<String>
   /// True if an instance of the source has fallen silent without having the candidate.
   let hasLostBystanders: Bool
+  /// See `FleetReading.unexplained`.
+  let unexplainedExits: Set<String>
   let rollout: RolloutRecord
   private let source: String
   private let onceHealthy: Set<Int64>
@@ -112,6 +120,7 @@ struct CanaryCensus {
     self.rollout = rollout
     source = seen.rollout.source
     let fleet = FleetReading(of: seen.consumers, during: rollout, source: source)
+    unexplainedExits = fleet.unexplained
     hasLostBystanders = fleet.rosters.values.contains {
       $0.silent.contains { $0.attempt != rollout.attempt }
     }
@@ -131,6 +140,7 @@ struct CanaryCensus {
       group.lost = fleet.crashed[prefix, default: []].sorted()
       group.silent = fleet.silent[prefix, default: []].sorted()
       group.roster = fleet.rosters[prefix]
+      group.skipsTerminals = fleet.visitors.arePossible(under: group.prefix)
       for entry in group.roster?.instances(.tried) ?? []
       where entry.attempt == rollout.attempt && group.roster?.hasCompleted(entry.program) == true {
         group.finishers[entry.program] = entry.name
@@ -182,6 +192,7 @@ struct CanaryCensus {
         source: source, attempt: rollout.attempt, commit: group.commit ?? rollout.base,
         step: rollout.step, entries: group.entries, ttlSeconds: ttlSeconds)
       selection.rollCall = rollCall == 0 ? nil : rollCall
+      selection.skipsTerminals = group.skipsTerminals ? true : nil
       return (group.prefix, selection)
     }
   }

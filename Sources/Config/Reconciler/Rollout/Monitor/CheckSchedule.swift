@@ -16,7 +16,7 @@ struct CheckSchedule: Sendable {
     var pending: (serial: Int, since: Duration)?
   }
 
-  private let checks: [String: RolloutCheck]
+  let checks: [String: RolloutCheck]
   /// The probes by the check's name and the folder.
   private var probes: [[String]: Probe] = [:]
   /// The checks and folders that apply now.

@@ -11,6 +11,7 @@ struct ExitTally: Sendable {
     /// True if the process started during the rollout.
     var isNew: Bool
     var program: ProgramTag?
+    var isLibrary: Bool = false
   }
 
   private struct Tally: Sendable {
@@ -64,7 +65,7 @@ struct ExitTally: Sendable {
         if last != nil, known == nil { tally.starts += 1 }
         tally.running[instance.lease] = Process(
           name: instance.name, isCanary: instance.isSelected, isNew: known?.isNew ?? (last != nil),
-          program: instance.service.program)
+          program: instance.service.program, isLibrary: instance.record.isLibrary)
       }
       let gone = (last?.running ?? [:]).filter { tally.running[$0.key] == nil }.sorted {
         $0.key < $1.key
@@ -78,10 +79,12 @@ struct ExitTally: Sendable {
       guard let commit: CommitID = group.commit, !gone.isEmpty, Self.hasExcess(tally) else {
         return nil
       }
+      let hasLibrary: Bool = tally.exited(canaries: true).contains(where: \.isLibrary)
       return RolloutFault(
         .crashed, of: commit,
         "\(tally.exited(canaries: true).count) canaries of \(group.prefix) exited or were restarted, "
-          + "against \(tally.exited(canaries: false).count) other instances")
+          + "against \(tally.exited(canaries: false).count) other instances"
+          + (hasLibrary ? RolloutFault.jobAdvice : ""))
     }
   }
 

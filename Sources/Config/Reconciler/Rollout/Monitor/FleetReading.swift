@@ -9,6 +9,9 @@ struct FleetReading {
   private(set) var crashed: [[UInt8]: Set<String>] = [:]
   private(set) var silent: [[UInt8]: [String]] = [:]
   private(set) var rosters: [[UInt8]: Roster] = [:]
+  /// The crashed canaries whose library could not see why they exited.
+  private(set) var unexplained: Set<String> = []
+  let visitors: Visitors
 
   init(of items: [StoredItem], during rollout: RolloutRecord, source: String) {
     var processes: [[UInt8]: [(id: Int64, record: ConsumerRecord)]] = [:]
@@ -21,17 +24,21 @@ struct FleetReading {
       }
       processes[prefix, default: []] += found.lazy.filter { $0.record.hasEnded != true }
     }
-    consumers = processes.mapValues {
-      $0.filter { $0.record.isJob != true && $0.record.isStopping != true }
-    }
-    for roster in Roster.all(
+    let records = processes.values.joined().lazy.map(\.record)
+    let all: [Roster] = Roster.all(
       in: items.lazy.map { ($0.key, $0.value, $0.createRevision, $0.modRevision) },
-      consumers: processes.values.joined().lazy.map(\.record))
-    {
+      consumers: records)
+    let guests = Visitors(
+      among: records, entries: all.flatMap { $0.instances(.running) + $0.instances(.failed) })
+    visitors = guests
+    consumers = processes.mapValues {
+      $0.filter { $0.record.isJob != true && $0.record.counts && !guests.contains($0.record) }
+    }
+    for roster in all {
       let prefix = Array(roster.prefix.utf8)
       rosters[prefix] = roster
       // An instance that also fails on the live keys says nothing about a candidate that others can try.
-      for entry in roster.instances(.rejected)
+      for entry in roster.failedCanaries
       where entry.attempt == rollout.attempt && (entry.hasRecovered == true || !isServed(prefix)) {
         crashed[prefix, default: []].insert(entry.name)
       }
@@ -42,23 +49,29 @@ struct FleetReading {
         marker.attempt == rollout.attempt
       else { continue }
       let prefix = Array(marker.prefix.utf8)
-      // A command that doesn't work on the live keys blames nothing, beside instances that do.
-      if marker.program != nil, rosters[prefix]?.works(marker.program) != true, isServed(prefix),
-        consumers[prefix]?.contains(where: { $0.record.program == marker.program }) == false
-      {
-        continue
-      }
-      for (name, hasCrashed) in marker.losses(
+      let losses: [TrialMarker.Loss] = marker.losses(
         hasRecord: keys.contains(item.key.dropLast(TrialMarker.suffix.utf8.count)),
         running: marker.canaries == nil ? nil : processes[prefix, default: []].ids)
-      {
-        if hasCrashed {
-          crashed[prefix, default: []].insert(name)
+      for loss in losses where counts(loss, under: prefix) {
+        if loss.hasCrashed {
+          crashed[prefix, default: []].insert(loss.name)
         } else {
-          silent[prefix, default: []].append(name)
+          silent[prefix, default: []].append(loss.name)
         }
+        if loss.crash?.outcome == .unknown { unexplained.insert(loss.name) }
       }
     }
+  }
+
+  private func counts(_ loss: TrialMarker.Loss, under prefix: [UInt8]) -> Bool {
+    let roster: Roster? = rosters[prefix]
+    guard roster?.visitors.contains(loss.name) != true else { return false }
+    guard let crash: TrialMarker.Crash = loss.crash, let program: ProgramTag = crash.program,
+      consumers[prefix]?.contains(where: { $0.record.program == program }) != true
+    else { return true }
+    // A program that doesn't work on the live keys blames nothing, beside instances that do.
+    return roster?.canBlameCandidate(program, named: crash.programName) != false
+      && (roster?.works(program) == true || !isServed(prefix))
   }
 
   private func isServed(_ prefix: [UInt8]) -> Bool {
@@ -80,7 +93,8 @@ struct FleetReading {
       // All overrides of single instances count as one, since they may hide a change that the others see.
       let own = ExactText(isShared ? String(decoding: prefix, as: UTF8.self) : "")
       for (id, record) in found {
-        services[id, default: CanaryCensus.Service(program: record.program)].prefixes.insert(own)
+        let program = CanaryCensus.Service(program: record.program, name: record.programName)
+        services[id, default: program].prefixes.insert(own)
       }
     }
     return services

@@ -48,4 +48,6 @@ enum MonitorLimits {
   static let foregroundAttempts: Int = 30
   /// Length of a consumer's name or reason in a record.
   static let quotedBytes: Int = 300
+  /// The untried programs, and the visitors, that a rollout names for each prefix. Further ones are left out.
+  static let namedPrograms: Int = 20
 }

@@ -89,12 +89,14 @@ struct RolloutState: Sendable {
     else { return Step(transaction: seen.rollout.withdrawing()) }
     let census = CanaryCensus(of: stored, in: seen, by: evidence, onceHealthy: onceHealthy)
     onceHealthy = census.healthySoFar
-    checks.requests = census.checkRequests
+    checks.requests = census.requests(of: checks.checks)
     rollCall = seen.candidate.rollCall
     var next: RolloutRecord = stored
     next.checks = checks.readings
     next.untried = census.untried(by: evidence)
-    next.baselines = census.baselines
+    next.untriedPrograms = census.untriedPrograms(
+      now: secondsSince1970(ofTimestamp: seen.time) ?? 0)
+    next.baselines = census.baselines(for: checks.checks)
     let faults: [RolloutFault] =
       census.faults(readBy: seen.readers) + exits.observe(census, at: seen.end)
       + checks.faults(of: stored)
@@ -172,7 +174,7 @@ struct RolloutState: Sendable {
     _ record: inout RolloutRecord, _ census: CanaryCensus, _ seen: Observation
   ) -> [RolloutDoubt] {
     var doubts: [RolloutDoubt] =
-      seen.doubts + census.doubts
+      seen.doubts + census.doubts + census.unmatched(among: checks.checks)
       + checks.doubts(about: record, healthy: healthy.total, at: seen.end)
     if doubts.isEmpty { healthy.run(from: seen.start, to: seen.end) } else { healthy.stop() }
     bakedAt = healthy.total >= .seconds(record.bakeSeconds) ? bakedAt ?? seen.end : nil
@@ -302,7 +304,7 @@ struct RolloutState: Sendable {
     next.prefixes = counts(of: census, provenBy: BakeEvidence())
     if census.needsBake {
       next.bakeSeconds = max(1, next.settings.steps[step - 1].bakeSeconds, census.leaseSeconds)
-      next.checks = census.checkRequests.map {
+      next.checks = census.requests(of: checks.checks).map {
         CheckReading(name: $0.name, folder: $0.folder, result: .waiting)
       }
     }
