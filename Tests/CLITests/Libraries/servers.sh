@@ -13,7 +13,7 @@ python=$(python_of servers)
 serve_app() { CONFIGSYNC_INSTANCE=$(instance_name "$1") background "$1" env --default-signal "$python" -m "${@:2}"; }
 gunicorn() { serve_app "$1" gunicorn --workers 2 --timeout 0 --bind "127.0.0.1:${ports[$2]}" "${@:3}" webapp:wsgi; }
 tear_down() {
-  for name in api-{1..3}; do [ -z "${pids[$name]:-}" ] || pkill -KILL -P "${pids[$name]}" || true; done
+  for name in api-{1..3}; do [ -z "${pids[$name]:-}" ] || ps -o pid= --ppid "${pids[$name]}" | xargs -r kill -KILL; done
   end_fleet
 }
 
