@@ -1,4 +1,5 @@
 public import Compiler
+import ConfigModel
 public import ConfigSyncClient
 import GRPCServer
 import GitSource
@@ -78,7 +79,8 @@ public struct ReconcilerDaemon: Sendable {
         secrets: entry.secrets, interval: entry.interval, stallTimeout: stallTimeout, logger: logger
       ) {
         try opener.open(
-          entry.url, branch: entry.branch, directory: entry.directory, history: entry.history,
+          entry.url, branch: entry.branch, directory: entry.directory,
+          only: entry.scope.only.entries, history: entry.history,
           with: entry.credentials,
           trusting: signers)
       }

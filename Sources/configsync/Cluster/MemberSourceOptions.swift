@@ -95,9 +95,10 @@ struct MemberSourceOptions: ParsableArguments {
     let followed = FollowedSource(
       name: "default", cache: .init(), options: options, interval: file.sources[0].interval,
       logger: logger
-    ) {
+    ) { [only = options.scope?.only.entries ?? []] in
       try opener.open(
-        url, branch: rev ?? formerRev, directory: path, history: .head, with: GitCredentials(),
+        url, branch: rev ?? formerRev, directory: path, only: only, history: .head,
+        with: GitCredentials(),
         trusting: TrustedSigners())
     }
     return try ReconcilerDaemon(file, [followed], logger: logger)

@@ -52,7 +52,7 @@ struct ApplyCommand: AsyncParsableCommand {
   func run() async throws {
     let plan = try plan.map(PlanFile.read)
     let source = try repository.open(
-      branch: rev ?? "HEAD", history: arguments.history, trusting: trust.signers)
+      branch: rev ?? "HEAD", for: arguments, trusting: trust.signers)
     let cache = try cache.makeCache()
     var options = try arguments.options()
     if let duringFreeze {

@@ -192,7 +192,7 @@ struct PlanCommand: AsyncParsableCommand {
     let local: GitRepository? = try? GitRepository(repository.repo, directory: repository.path)
     let rev: String = try await local?.gitName(of: rev, in: cluster) ?? rev
     var opened = try repository.open(
-      branch: rev, history: arguments.history, trusting: trust.signers)
+      branch: rev, for: arguments, trusting: trust.signers)
     // Only a saved plan can change the store.
     opened.presumesDefaultBranch = out == nil
     let source: GitConfigSource = opened

@@ -168,7 +168,7 @@ struct RunCommand: AsyncParsableCommand {
       }
       let file = try single()
       let opened = try repository.open(
-        branch: formerRev ?? rev, history: arguments.history, trusting: trust.signers)
+        branch: formerRev ?? rev, for: arguments, trusting: trust.signers)
       var followed = FollowedSource(
         name: file.sources[0].name, cache: try cache.makeCache(), options: try arguments.options(),
         secrets: try secrets.settings(), interval: interval.duration,

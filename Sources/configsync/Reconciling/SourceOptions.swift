@@ -1,4 +1,5 @@
 import ArgumentParser
+import ConfigModel
 import Daemon
 import Foundation
 import GitSource
@@ -38,11 +39,13 @@ struct SourceOptions: ParsableArguments {
   /// - Parameter branch: a branch, tag or commit.
   /// - Throws: `CommandFailure` if the repository can't be opened.
   func open(
-    branch: String = "HEAD", history: HistoryMode, trusting signers: TrustedSigners
+    branch: String = "HEAD", for arguments: ReconcileArguments, trusting signers: TrustedSigners
   ) throws -> GitConfigSource {
+    let only: [String] = try arguments.options().scope?.only.entries ?? []
     do {
       return try opener.open(
-        repo, branch: branch, directory: path, history: history, with: credentials,
+        repo, branch: branch, directory: path, only: only, history: arguments.history,
+        with: credentials,
         trusting: signers)
     } catch {
       throw CommandFailure(.unknown, "\(error)")

@@ -27,11 +27,13 @@ public struct SourceOpener: Sendable {
   ///
   /// - Parameters:
   ///   - branch: the branch, tag or commit to follow.
+  ///   - only: the entries of the source's filter. Sources that differ in them have separate mirrors.
   ///   - history: the commits that the first sync applies. For `head`, a new mirror fetches only the
   ///     newest commits.
   /// - Throws: `GitError` if the repository can't be opened.
   public func open(
-    _ url: String, branch: String, directory: SourceDirectory = .root, history: HistoryMode,
+    _ url: String, branch: String, directory: SourceDirectory = .root, only: [String] = [],
+    history: HistoryMode,
     with credentials: GitCredentials,
     trusting signers: TrustedSigners
   ) throws -> GitConfigSource {
@@ -50,7 +52,7 @@ public struct SourceOpener: Sendable {
     limits.deadline = deadline
     let mirror = try GitMirror(
       of: remote, following: branch, with: credentials, in: mirrorFolder, directory: directory,
-      limits: limits,
+      only: only, limits: limits,
       depth: history == .head ? ReconcileOptions.firstSyncCommits + 1 : nil,
       reportSharedName: warnOfSharedName, warn: warn)
     return GitConfigSource(mirror, trusting: signers)

@@ -73,6 +73,7 @@ public actor GitMirror {
   ///   - revision: a branch or tag, a whole commit id, or `HEAD` for the remote's default branch.
   ///   - folder: the folder of all mirrors; created if it is missing.
   ///   - directory: the source's directory. Each has its own mirror, so that no source waits for another.
+  ///   - only: the entries of the source's filter, for the same reason.
   ///   - depth: the number of newest commits that the first fetch gets; nil for all. `deepen`
   ///     fetches the older ones.
   ///   - reportSharedName: called by the first fetch if the remote has both a branch and a tag of
@@ -82,7 +83,8 @@ public actor GitMirror {
   ///   process uses the mirror.
   public init(
     of remote: GitRemote, following revision: String = "HEAD", with credentials: GitCredentials,
-    in folder: String, directory: SourceDirectory = .root, limits: Limits = Limits(),
+    in folder: String, directory: SourceDirectory = .root, only: [String] = [],
+    limits: Limits = Limits(),
     depth: Int? = nil,
     reportSharedName: @escaping @Sendable () -> Void = {},
     warn: @escaping @Sendable (String) -> Void = { _ in }
@@ -100,8 +102,8 @@ public actor GitMirror {
       case .name(let name): name.hasPrefix("refs/heads/") ? String(name.dropFirst(11)) : name
       case .commit: nil
       }
-    let identity: String = [remote.url, revision, directory.path].compactMap(\.self).joined(
-      separator: "\n")
+    let identity: String = ([remote.url, revision, directory.path].compactMap(\.self) + only)
+      .joined(separator: "\n")
     let path = folder + "/" + GitMirror.fileName(for: identity)
     try GitMirror.makeDirectory(path)
     self.folder = path
