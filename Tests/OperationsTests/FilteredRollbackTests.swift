@@ -54,6 +54,49 @@ import Testing
     #expect(warnings.contains("/production/api/shared") && !warnings.contains("/production/api/v"))
   }
 
+  /// The commit moves production's value into the shared layer, and so changes only staging's keys.
+  private func shareProductionsValue() async throws {
+    try git.commit(["production/api.yaml": "v: 0\nshared: 200\n"], "Production's own value")
+    try await run(only: "/staging/")
+    try git.commit(
+      ["base/api.yaml": "shared: 200\n", "production/api.yaml": "v: 0\n"], "Share it")
+    try await run(only: "/staging/")
+  }
+
+  @Test func anEnvironmentKeepsAValueThatHadMovedIntoASharedLayer() async throws {
+    try await shareProductionsValue()
+    let decision: RollbackPlanner.Decision = try await plan(.undoLatest)
+    #expect(
+      try git.run("diff", "--name-only", "HEAD", decision.commit.text)
+        == "base/api.yaml\nproduction/api.yaml")
+    #expect(decision.preview.changes?.map(\.key) == ["/staging/api/shared"])
+    #expect(decision.sharedKeys.isEmpty)
+  }
+
+  @Test func aRollbackThatMustGiveAnotherEnvironmentAThirdValueIsRefused() async throws {
+    try await shareProductionsValue()
+    try git.run("rm", "-q", "production/api.yaml")
+    try git.commit([:], "Production needs no file")
+    try await run(only: "/staging/")
+    let error = await #expect(throws: OperationError.self) { try await plan(.undoLatest) }
+    #expect(error?.description.contains("/production/api/shared") == true)
+  }
+
+  @Test func anEmergencyRollbackOfATakeoverThatChangedNothingIsRefused() async throws {
+    try await run(only: "/")
+    try await setScope(only: "/production/")
+    try await run(only: "/production/")
+    try await run("staging", only: "/staging/")
+    let records = RecordReader(store)
+    let staging: SourceStatus = try #require(await records.status(of: "staging"))
+    let error = await #expect(throws: OperationError.self) {
+      try await EmergencyRollback(
+        for: RollbackRequest(.undoLatest), of: .init(status: staging, records: records),
+        reading: { [store] in store.items(under: $0, at: $1) })
+    }
+    #expect(error?.description.contains("rollback COMMIT --source staging") == true)
+  }
+
   @Test func theLatestChangeIsTheSourcesOwn() async throws {
     try await run(only: "/staging/")
     try git.commit(["staging/api.yaml": "v: 1\n"], "Harmful")

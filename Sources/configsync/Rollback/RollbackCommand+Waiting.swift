@@ -81,8 +81,9 @@ extension RollbackCommand {
 
   /// Ends the command unless a rollback that is live in its own source also goes live in others.
   private func follow(
-    _ decision: RollbackPlanner.Decision, in peers: [SourceStatus], report: inout RollbackReport
+    _ decision: RollbackPlanner.Decision, in all: [SourceStatus], report: inout RollbackReport
   ) async throws {
+    let peers: [SourceStatus] = try await sources(among: all, thatNeed: decision)
     guard !peers.isEmpty else { return }
     var commit: CommitID = decision.commit
     if report.pullRequest != nil, let revision: Int64 = report.revision {
@@ -111,6 +112,21 @@ extension RollbackCommand {
       "not live everywhere: \(applied)source \(last.source): " + last.fate.summary(ofChange: commit)
     )
     throw CommandFailure(.now >= deadline ? .unknown : .no, "")
+  }
+
+  private func sources(among peers: [SourceStatus], thatNeed decision: RollbackPlanner.Decision)
+    async throws -> [SourceStatus]
+  {
+    var needing: [SourceStatus] = []
+    for peer in peers {
+      let isSpared: Bool = try await cluster.withClient { client in
+        try await RollbackPlanner.Source(
+          status: peer, records: client.records(), store: EtcdConfigTarget(client)
+        ).isSpared(by: decision)
+      }
+      if !isSpared { needing.append(peer) }
+    }
+    return needing
   }
 
   private static func summary(ofRestoredValuesWith fate: CommitFate) -> String {

@@ -127,7 +127,7 @@ extension HistoryResolver.Failure: CustomStringConvertible {
     case .tooEarly(let time): "no commit had been applied by \(time)"
     case .otherSource(let revision, let source):
       "revision \(revision) belongs to another source, '\(oneLine(source))'. "
-        + "'configsync log --source NAME' lists the revisions of one source"
+        + "'configsync log --source NAME' lists the revisions of one source. If the keys have moved since, name the revision's commit"
     case .notApplied(let name, .staged), .notApplied(let name, .queued),
       .notApplied(let name, .rolloutFailed):
       "commit '\(name)' has not passed its rollout, so it has no revision: see 'configsync rollout status'"

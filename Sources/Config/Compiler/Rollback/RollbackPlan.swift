@@ -4,7 +4,7 @@ package import ConfigModel
 ///
 /// Published files always go back. Any other file, such as a Jsonnet import or a schema, goes back
 /// only if the keys need it, so code and workflows stay as they are. For a source with a filter, so does
-/// a published file that defines none of its changed keys.
+/// a published file that defines none of its changed keys, unless `OtherKeys` need it.
 package struct RollbackPlan {
   /// The treatment of configsync.yaml's rules, access.yaml, policies and schemas.
   package enum Rules: Sendable {
@@ -20,6 +20,8 @@ package struct RollbackPlan {
   package private(set) var conflicts: [String] = []
   /// The keys that `tree` would not give the right value.
   package private(set) var deviations: [ConfigPath] = []
+  /// The keys of other sources to which `tree` would give a wrong value; see `OtherKeys`.
+  package private(set) var strays: [ConfigPath] = []
   /// The files of the change that stay as they are.
   package private(set) var untouched: [String] = []
   /// The keys of the change that now belong to another source, and so stay as they are.
@@ -27,6 +29,7 @@ package struct RollbackPlan {
   /// The files that a later commit has changed, and those in which it changed the same lines.
   private var merged: Set<String> = []
   private var contested: Set<String> = []
+  private var others: OtherKeys?
   private let cache: CompileCache
 
   /// Plans to take the change from `before` to `after` out of `current`.
@@ -48,6 +51,7 @@ package struct RollbackPlan {
     let broken: Set<String> = new.invalidFiles
     let handover = Handover(from: old, to: new, in: current)
     let own: OwnFiles? = OwnFiles(from: old, to: new)
+    var isWhole: Bool = true
     for change in changes where !handover.includes(change) {
       let isRequired: Bool =
         Self.isRequired(change.old, by: old.settings, rules: rules, among: own?.certain)
@@ -65,9 +69,14 @@ package struct RollbackPlan {
         if isRequired { required.append(edit) } else { optional.append(edit) }
       } else if isRequired {
         conflicts.append(change.path)
+      } else if Self.isRequired(change.old ?? change.new, by: old.settings, rules: .kept) {
+        isWhole = false
       }
     }
     guard conflicts.isEmpty else { return }
+    others = OtherKeys(
+      in: current, before: before, reverted: isWhole ? current.applying(required + optional) : nil,
+      cache: cache)
     let moved: Set<String> = DirectoryMoves.paths(
       movingWith: Set(required.map { $0.path }), among: changes, to: after)
     required += optional.filter { moved.contains($0.path) }
@@ -79,7 +88,12 @@ package struct RollbackPlan {
     verify(
       before: old.keySpace, after: new.keySpace, current: current, rules: rules,
       hasLaterChanges: !current.changes(since: after).isEmpty)
+    strays = others?.strays(in: tree) ?? []
     deviations.removeAll(where: handover.delegated.contains)
+    noteDelegated(from: old, to: new)
+  }
+
+  private mutating func noteDelegated(from old: Compilation, to new: Compilation) {
     guard let now: DelegatedPrefixes = readSettings(tree)?.delegated, !now.all.isEmpty else {
       return
     }
@@ -166,7 +180,10 @@ package struct RollbackPlan {
     if target.keySpace == nil, let preferred {
       return apply(required: [], optional: optional.filter { preferred.contains($0.path) })
     }
-    let needed: [Edit] = target.keySpace == nil ? [] : needed(of: optional, on: tree, for: target)
+    // If no choice of files suits the other keys, the caller reports them.
+    let guarded: OtherKeys? = others?.strays(in: tree.applying(optional)) == [] ? others : nil
+    let needed: [Edit] =
+      target.keySpace == nil ? [] : needed(of: optional, on: tree, for: target, beside: guarded)
     tree = tree.applying(needed)
     return needed
   }
@@ -262,24 +279,27 @@ package struct RollbackPlan {
     (path, SourceTree.File(path: path, byteCount: text.count) { text })
   }
 
-  /// Returns those of `edits` without which `base` does not compile to `target`.
+  /// Returns those of `edits` without which `base` does not compile to `target`, or harms the other keys.
   ///
   /// - Complexity: O(*k* log *n*) compilations, if *k* of *n* edits are needed.
-  private func needed(of edits: [Edit], on base: SourceTree, for target: Compilation) -> [Edit] {
+  private func needed(
+    of edits: [Edit], on base: SourceTree, for target: Compilation, beside others: OtherKeys?
+  ) -> [Edit] {
     guard !edits.isEmpty else { return [] }
     let found: Compilation = compileValues(base, cache: cache)
     if let keys: KeySpace = found.keySpace, let wanted: KeySpace = target.keySpace,
       KeySpaceDiff(from: keys, to: wanted).changes.isEmpty,
       found.diagnostics.hasErrors == target.diagnostics.hasErrors,
-      found.settings.publishesTypes == target.settings.publishesTypes
+      found.settings.publishesTypes == target.settings.publishesTypes,
+      others?.strays(in: base).isEmpty != false
     {
       return []
     }
     guard edits.count > 1 else { return edits }
     let second = Array(edits[(edits.count / 2)...])
     let first: [Edit] = needed(
-      of: edits.dropLast(second.count), on: base.applying(second), for: target)
-    return first + needed(of: second, on: base.applying(first), for: target)
+      of: edits.dropLast(second.count), on: base.applying(second), for: target, beside: others)
+    return first + needed(of: second, on: base.applying(first), for: target, beside: others)
   }
 }
 

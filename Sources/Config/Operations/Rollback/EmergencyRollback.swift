@@ -142,7 +142,13 @@ package struct EmergencyRollback: Sendable {
     else { return false }
     (changes, marks) = try await history(of: [], reading: read).changes(
       undoing: [first], keeping: [])
-    guard !changes.isEmpty else { return true }
+    guard !changes.isEmpty else {
+      throw OperationError(
+        .refused,
+        "the only revision of source \(status.name) took over its keys with the values that they had. "
+          + "To undo an earlier change, run 'configsync rollback COMMIT --source \(status.name)' in a clone"
+      )
+    }
     hold = EmergencyHold(
       commit: head.commit, revision: first.revision - 1, headRevision: head.revision,
       release: .afterResume)

@@ -88,7 +88,7 @@ package struct Rollback {
       if let standIn, plan.conflicts.isEmpty { try plan.rebase(from: standIn, onto: files) }
       try check(plan.conflicts, undoing: after.latestCommit)
       files = plan.tree
-      deviations += plan.deviations
+      deviations += plan.deviations + plan.strays
       delegated += plan.delegated
       untouched += plan.untouched.map { repository.directory.prefix + $0 }
     }

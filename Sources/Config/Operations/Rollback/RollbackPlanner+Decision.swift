@@ -17,6 +17,8 @@ extension RollbackPlanner {
     package var keys: KeySpace?
     /// The changed keys outside the source's filter, which share its files.
     package var sharedKeys: [ConfigPath] = []
+    /// The keys of all sources with a new rollback that has `sharedKeys`; otherwise nil.
+    var allKeys: KeySpace?
     /// The reconciler's objections; nil if it has none.
     package var refusal: RollbackRefusal?
     /// True if the source stages commits.

@@ -88,6 +88,18 @@ extension RollbackPlanner {
       return isNew || decision.hasLiveCommit ? nil : "the branch lacks the live commit"
     }
 
+    /// Returns true if this source is frozen, and has the values of another one's rollback because it never got the change.
+    package func isSpared(by decision: Decision) async throws -> Bool {
+      guard status.state?.kind == .frozen, let wanted: KeySpace = decision.allKeys,
+        let stored: [ConfigPath: StoredItem] = try await items()
+      else { return false }
+      return decision.sharedKeys.filter(status.scope.only.contains).allSatisfy { key in
+        guard let value: KeySpace.Item = wanted[key] else { return stored[key] == nil }
+        // A secret can't be compared.
+        return value.secret == nil && stored[key]?.holds(value.value) == true
+      }
+    }
+
     /// Returns the source's keys; nil if the user may not read them.
     func items(as current: SourceStatus? = nil) async throws -> [ConfigPath: StoredItem]? {
       do {

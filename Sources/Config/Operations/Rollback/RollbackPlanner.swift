@@ -103,6 +103,8 @@ package struct RollbackPlanner {
     decision.preview.note(delegated: rollback.delegated.map(\.text))
     decision.sharedKeys = try keysOfOtherSources(from: rollback.parent, to: rollback.files)
     decision.preview.note(shared: decision.sharedKeys)
+    guard !decision.sharedKeys.isEmpty else { return }
+    decision.allKeys = compileValues(rollback.files, cache: cache.unfiltered).keySpace
   }
 
   private func prepare(

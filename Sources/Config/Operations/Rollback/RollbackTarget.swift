@@ -32,7 +32,7 @@ struct RollbackTarget {
     guard let before: SourceTimeline.State = try await reader.state(at: state.revision - 1) else {
       throw OperationError(
         .unknown,
-        "revision \(state.revision) is the source's first, so no earlier commit was live; name a commit instead. If it took over existing keys, --emergency restores them"
+        "revision \(state.revision) is the source's first, so no earlier commit was live; name a commit instead. If it replaced existing values, --emergency restores them"
       )
     }
     guard state.origin == .commit else {
