@@ -265,7 +265,8 @@ struct WaitCommand: AsyncParsableCommand {
       let problems: String? = try await client.records().status(of: other)?.obstacles
       note(
         "source \(other) follows the same repository and has not applied \(commit)"
-          + (problems.map { ": " + $0 } ?? ""), progress)
+          + (problems.map { ": " + $0 } ?? "") + ". To wait for one source, pass --source", progress
+      )
       return nil
     case .queued:
       note("\(commit) is queued behind the rollout of an earlier commit", progress)

@@ -10,7 +10,7 @@ extension SourceStatus {
     problems += rollouts.problems
     if let refusal = breakingRefusal { problems.append(problem(of: refusal)) }
     if let emergency { problems.append(problem(of: emergency)) }
-    if let found = state?.problem(of: name, needsForce: decision?.needsForce == true),
+    if let found = state?.problem(of: name, scope: scope, needsForce: decision?.needsForce == true),
       emergency == nil || found.cause != .suspended
     {
       problems.append(found)
@@ -141,7 +141,9 @@ extension RefusedCommit {
 
 extension StateRecord {
   /// Returns the problem that the state is for a source; nil for `running`.
-  package func problem(of source: String, needsForce: Bool = false) -> HealthProblem? {
+  package func problem(of source: String, scope: SourceScope = .whole, needsForce: Bool = false)
+    -> HealthProblem?
+  {
     let found: (cause: HealthProblem.Cause, fix: String)
     switch kind {
     case .running: return nil
@@ -149,8 +151,10 @@ extension StateRecord {
       let flag: String = needsForce ? " --force" : ""
       found = (.suspended, "run 'configsync resume --source \(source) --reason TEXT\(flag)'")
     case .frozen:
+      let flags: String = scope == .whole ? "" : " --source \(source) \(scope.flags)"
       found = (
-        .frozen, "wait for the freeze to end, or use 'configsync apply --during-freeze REASON'"
+        .frozen,
+        "wait for the freeze to end, or use 'configsync apply\(flags) --during-freeze REASON'"
       )
     case .stale:
       found = (

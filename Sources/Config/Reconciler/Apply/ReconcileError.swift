@@ -89,7 +89,7 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
         + "apply the commit that moves it with --accept-rewrite --accept-lost-head"
     case .otherScope(let source, let recorded, let given):
       "source '\(source)' has the settings \(recorded), but this run has \(given). Nothing was changed. "
-        + "Pass the source's settings, or set 'only' and 'access' in the reconciler's config file. To change "
+        + "Pass \(recorded), or set 'only' and 'access' in the reconciler's config file. To change "
         + "the source instead, run 'configsync source set \(source) \(given) --reason TEXT'"
     case .scopeKept(let source, let reason):
       "the settings of source '\(source)' were not changed, because \(reason)"
