@@ -20,8 +20,9 @@ ifneq ($(ONLY),)
 export ONLY
 endif
 FILTER ?=
-# Returns the target that builds what some scenarios need besides the binary.
-example_for = $(if $(shell grep -sl '^\# needs:.* limits-example' Tests/CLITests/$(1:.sh=).sh),example)
+# Returns the targets that build what some scenarios need besides the binary.
+example_for = $(if $(shell grep -sl '^\# needs:.* limits-example' Tests/CLITests/$(1:.sh=).sh),example) \
+	$(if $(shell grep -sl '^\# needs:.* swift-probe' Tests/CLITests/$(1:.sh=).sh),build-tests)
 
 .PHONY: $(shell grep -oE '^[a-z0-9-]+:' Makefile | tr -d :)
 .DEFAULT_GOAL := build

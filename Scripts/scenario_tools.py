@@ -57,8 +57,10 @@ TOOLS: dict[str, Probe] = {
     "newest-etcd": installed("newest/usr/bin/etcd"),
     "newest-git": installed("git/bin/git"),
     "newest-node": installed("node/bin/node"),
+    "node-tools": installed("node-tools/ready"),
     "prometheus": installed("prometheus/usr/bin/promtool"),
     "release-binary": lambda: Path(os.environ.get("TESTED_PROGRAM", "")).parent == ROOT / "dist",
+    "swift-probe": (ROOT / ".build/debug/swift-probe").exists,
 }
 
 

@@ -1,6 +1,11 @@
 import com.google.gson.Gson;
 import configsync.Configsync;
 import configsync.Reject;
+import configsync.Status;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 
@@ -13,13 +18,46 @@ public class Probe {
     }
 
     void show() {
+      try {
+        if (version.equals("flaky") && new File(System.getenv("FAILED")).createNewFile()) {
+          throw new IllegalStateException("no connection");
+        }
+      } catch (IOException error) {
+        throw new UncheckedIOException(error);
+      }
       System.out.println("using " + version + " " + id);
     }
   }
 
   static Config last;
 
-  public static void main(String[] args) throws InterruptedException {
+  static String statusLine(Status status) {
+    var contact = status.lastContact().map(time -> "" + time.getEpochSecond());
+    var rejection = status.lastRejection()
+        .map(last -> last.revision() + " " + last.time().getEpochSecond() + " " + last.reason());
+    return status.revision() + " " + status.commit().orElse("-") + " " + contact.orElse("-") + " "
+        + status.isCanary() + " " + rejection.orElse("-");
+  }
+
+  /** Publishes a value that the hook accepts, and one that it rejects. */
+  static void useDouble() {
+    var fake = Configsync.fake(new Config("v1", 1, null), (old, next) -> next.show());
+    for (var version : new String[] {"v2", "flaky"}) {
+      System.out.println("current " + fake.current().version());
+      try {
+        fake.publish(new Config(version, 1, null));
+      } catch (Reject error) {
+        System.out.println("rejected");
+      }
+    }
+    System.out.println("current " + fake.current().version());
+  }
+
+  public static void main(String[] args) throws InterruptedException, IOException {
+    if (args[0].equals("fake")) {
+      useDouble();
+      return;
+    }
     var gson = new Gson();
     var copy = System.getenv("COPY");
     var settings = Configsync.of(args[0], body -> gson.fromJson(body, Config.class))
@@ -28,12 +66,21 @@ public class Probe {
         .timeout(Duration.ofSeconds(Long.parseLong(System.getenv("TIMEOUT"))))
         .follow();
     settings.current().show();
+    if (System.getenv("CONFIGSYNC_ONCE") != null) {
+      Thread.sleep(1_000);
+      return;
+    }
     if (System.getenv("READS") != null) {
       long start = System.nanoTime();
       for (int count = 0; count < 1_000_000; count++) last = settings.current();
       System.out.println("read " + (System.nanoTime() - start) / 1e6);
     }
-    while (!settings.current().version().equals("exit")) Thread.sleep(100);
+    while (!settings.current().version().matches("crash|exit")) {
+      var path = System.getenv("STATUS");
+      if (path != null) Files.writeString(Path.of(path), statusLine(settings.status()));
+      Thread.sleep(100);
+    }
+    if (settings.current().version().equals("crash")) settings.closeFailed();
     System.exit(1);
   }
 }

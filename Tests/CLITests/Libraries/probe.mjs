@@ -1,5 +1,8 @@
 // The test service in Node. services.sh describes it.
-import { follow, Reject } from '../../../Clients/node/src/index.js';
+import cluster from 'node:cluster';
+import { once } from 'node:events';
+import { existsSync, writeFileSync } from 'node:fs';
+import { fake, follow, Reject } from '../../../Clients/node/src/index.js';
 
 function decode({ version, id, password }) {
   if (version === 'raise') throw new TypeError(password);
@@ -7,9 +10,44 @@ function decode({ version, id, password }) {
   return { version, id };
 }
 
-const show = ({ version, id }) => console.log(`using ${version} ${id}`);
+function show({ version, id }) {
+  if (version === 'flaky' && !existsSync(process.env.FAILED)) {
+    writeFileSync(process.env.FAILED, '');
+    throw new Error('no connection');
+  }
+  console.log(`using ${version} ${id}`);
+}
 
-process.once('SIGTERM', () => process.exit());
+/** Kills the workers and exits, as the primary of a server does. */
+async function stop() {
+  for (const worker of Object.values(cluster.workers ?? {})) {
+    worker.process.kill('SIGKILL');
+    await once(worker, 'exit');
+  }
+  process.exit();
+}
+
+function statusLine({ revision, commit, lastContact, isCanary, lastRejection: last }) {
+  const seconds = (time) => Math.floor(time / 1_000);
+  const rejection = last ? `${last.revision} ${seconds(last.time)} ${last.reason}` : '-';
+  return `${revision} ${commit ?? '-'} ${lastContact ? seconds(lastContact) : '-'} ${isCanary} ${rejection}`;
+}
+
+/** Publishes a value that the hook accepts, and one that it rejects. */
+async function useDouble() {
+  const double = fake({ version: 'v1', id: 1 }, (_, next) => show(next));
+  for (const version of ['v2', 'flaky']) {
+    console.log(`current ${double.current.version}`);
+    await double.publish({ version, id: 1 }).catch((error) => console.log(error instanceof Reject ? 'rejected' : error));
+  }
+  console.log(`current ${double.current.version}`);
+}
+
+if (process.argv[2] === 'fake') {
+  await useDouble();
+  process.exit();
+}
+process.once('SIGTERM', stop);
 const settings = await follow(process.argv[2], decode, {
   onChange: (_, next) => show(next),
   savedCopy: process.env.COPY,
@@ -21,4 +59,12 @@ if (process.env.READS) {
   for (let count = 0; count < 1e6; count++) globalThis.last = settings.current;
   console.log(`read ${performance.now() - start}`);
 }
-setInterval(() => settings.current.version === 'exit' && process.exit(1), 100);
+if (process.env.CHILDREN && cluster.isPrimary) cluster.fork();
+if (process.env.CONFIGSYNC_ONCE) {
+  setTimeout(() => {}, 1_000);
+} else {
+  setInterval(() => {
+    if (['crash', 'exit'].includes(settings.current.version)) process.exit(1);
+    if (process.env.STATUS) writeFileSync(process.env.STATUS, statusLine(settings.status));
+  }, 100);
+}

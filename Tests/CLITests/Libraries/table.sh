@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # tier: integration
-# needs: go javac node
+# needs: go javac node swift-probe
 # timed: a library has 5 s to sign off
 # The same situations for the library of each language, against a member and relays with TLS and permissions.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/../Rollouts/fleet.sh"
 # shellcheck source=Tests/CLITests/Libraries/services.sh
 . "$(dirname "$0")/services.sh"
+lint_go
 build_services -race
 
 certs=$work/certs user=spiffe://acme/user secret=hush-7f3a9c-hush id=9007199254740993
@@ -30,7 +31,9 @@ use_certificate() { cp "$certs/$1.pem" "$work/own.pem" && cp "$certs/$1.key" "$w
 service() ( CONFIGSYNC_CERT=$work/own.pem CONFIGSYNC_KEY=$work/own.key become_service "$@" )
 start() {
   : >"$work/$1.log"
-  COPY=$work/$1.copy CONFIGSYNC_CERT=$work/own.pem CONFIGSYNC_KEY=$work/own.key background "$1" become_service "$1" "/production/$1/"
+  : >"$work/$1.status"
+  COPY=$work/$1.copy STATUS=$work/$1.status CONFIGSYNC_CERT=$work/own.pem CONFIGSYNC_KEY=$work/own.key \
+    background "$1" become_service "$1" "/production/$1/"
 }
 quit() { ends "$1" "$([ "$1" = java ] && echo 143 || echo 0)" TERM; }
 each() { for language in "${languages[@]}"; do "$1" "$language" "${@:2}"; done; }
@@ -42,6 +45,13 @@ all_run() { eventually rollout /production/ --at-least 4 && each uses "$1"; }
 has_saved() { same "$(tail -n +2 "$work/$1.copy" | jq -r .version) $(stat -c %a "$work/$1.copy")" "$2 600"; }
 count_listed() { { configsync status -o json || (($? == 1)); } | jq '.consumers | length'; }
 is_listed() { prints_exactly "$1" count_listed; }
+status_matches() { says 0 '' grep -xE -- "$2" "$work/$1.status" || { cat "$work/$1.status" >&2 && false; }; } # LANGUAGE PATTERN
+soon_reports() { eventually status_matches "$@"; }
+
+# A test double runs the hook, and keeps its value if that fails. Swift's has no hook.
+has_double() { FAILED=$work/$1.failed prints_exactly "$2" service "$1" fake; }
+each has_double $'current v1\nusing v2 1\ncurrent v2\nrejected\ncurrent v2'
+has_double swift $'current v1\ncurrent v2'
 
 start_store --bcrypt-cost 4 "${listener[@]}"
 mkdir production
@@ -57,6 +67,7 @@ configsync auth init --source acme --admin "$user/admin" --consumer "$user/relay
   --consumer "$user/api=/production/" --consumer tom=/production/ >/dev/null
 configsync auth role add configsync-relay >/dev/null
 configsync auth user give-role "$user/relay" configsync-relay >/dev/null
+configsync auth role grant configsync-relay read /.configsync/sources/ --prefix >/dev/null
 configsync auth enable >/dev/null
 start_edge first 2
 start_edge second 4
@@ -118,6 +129,7 @@ start_edge second 4 --endpoints "https://127.0.0.1:${ports[7]}"
 each start
 each logs older
 each soon_uses v3
+each soon_reports '[1-9][0-9]* - - false -'
 
 # They move to the relay that returns, with a token that is renewed meanwhile.
 each quit
@@ -135,17 +147,49 @@ stop go
 eventually says 1 'of /production/go/ stopped reporting' configsync status
 start go
 
-# A rejection or a crash fails a rollout, and a candidate is never saved.
+# The status names the version in use, and the last rejection. Swift looks its commit up with its own permissions.
 ends first 0 TERM
 start_edge first 2
+configsync auth role grant consumer-/production/ read /.configsync/sources/ --prefix >/dev/null
+languages+=(swift)
+echo "id: $id" >production/swift.yaml
+since=$EPOCHSECONDS
+release v5
+start swift
+each soon_reports "[0-9]+ $head [0-9]+ false -"
+accepted=$head
+release reject
+each soon_reports "[0-9]+ $accepted [0-9]+ false [0-9]+ [0-9]+ version is not supported"
+is_rejecting() { # LANGUAGE
+  local revision contact rejected time
+  read -r revision _ contact _ rejected time _ <<<"$(<"$work/$1.status")"
+  ((revision < changed && changed <= rejected && since <= contact && contact <= EPOCHSECONDS && since <= time && time <= EPOCHSECONDS))
+}
+changed=$(revision_of /production/go/version)
+for language in "${languages[@]}"; do eventually is_rejecting "$language"; done
+release v6
+each soon_reports "[0-9]+ $head [0-9]+ false [0-9]+ [0-9]+ version is not supported"
+
+# A canary's status names the candidate, until its promotion.
 steps '{percent: 100, bake: 10m}'
 commit_as 'Stage commits'
 goes_live
+eventually rollout /production/ --at-least 5
+each version_for v7
+commit_as 'Release v7'
+each soon_reports "[0-9]+ $head [0-9]+ true .*"
+says 0 '' configsync rollout promote "$head" --skip --reason Test
+each soon_reports "[0-9]+ $head [0-9]+ false .*"
+quit swift
+unset 'languages[-1]'
+
+# A rejection or a crash fails a rollout, and a candidate is never saved.
 eventually is_listed 4
+for language in "${languages[@]}"; do eventually has_saved "$language" v7; done
 fails_rollout() { # LANGUAGE VERSION SIGNAL
   propose "$2" "production/$1"
   eventually record_is '"\(.failure.commit) \(.failure.signal)"' "$head $3"
-  has_saved "$1" v4
+  has_saved "$1" v7
   revert "$head"
   goes_live
 }
