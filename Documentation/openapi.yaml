@@ -46,6 +46,7 @@ paths:
         - $ref: "#/components/parameters/Configsync-Instance"
         - $ref: "#/components/parameters/Configsync-Job"
         - $ref: "#/components/parameters/Configsync-Program"
+        - $ref: "#/components/parameters/Configsync-Terminal"
         - $ref: "#/components/parameters/Configsync-Parent"
         - $ref: "#/components/parameters/Configsync-Labels"
         - $ref: "#/components/parameters/Configsync-Using"
@@ -77,6 +78,7 @@ paths:
         - $ref: "#/components/parameters/Configsync-Instance"
         - $ref: "#/components/parameters/Configsync-Job"
         - $ref: "#/components/parameters/Configsync-Program"
+        - $ref: "#/components/parameters/Configsync-Terminal"
         - $ref: "#/components/parameters/Configsync-Exit"
         - $ref: "#/components/parameters/Configsync-Outcome"
         - $ref: "#/components/parameters/If-None-Match"
@@ -213,6 +215,11 @@ components:
       description: The name of the instance's program. A rollout selects a canary for each program of a prefix.
       schema: {type: string, pattern: '^[A-Za-z0-9._-]{1,63}$'}
       example: worker
+    Configsync-Terminal:
+      name: Configsync-Terminal
+      in: header
+      description: The instance runs in a terminal's foreground, and is a visitor beside instances that don't.
+      schema: {type: string, enum: ["true"]}
     Configsync-Instance:
       name: Configsync-Instance
       in: header

@@ -44,6 +44,21 @@ struct PollTableTests {
     #expect(farewells(in: reports) == [outcome == .error ? .crash : .exit])
   }
 
+  @Test(arguments: ["a:1", "a:2"])
+  func onlyAParentsCleanExitClearsFailures(instance: String) {
+    var table = PollTable(lifetime: .seconds(30), capacity: 10)
+    var reports = ReportTable()
+    table.leave(
+      after: request(1, from: instance, parent: "a:1", outcome: .clean), from: Content(), as: .exit,
+      reports: &reports, at: .zero)
+    var feed = RosterFeed()
+    let changes: RosterFeed.Changes = feed.changes(
+      for: reports.summary(by: RelayRecord(name: "zone", prefixes: ["/"], labels: [:])) { _ in .few
+      },
+      now: (time: 0, revision: 1))
+    #expect(changes.values.contains { $0?.state == .closed } == (instance == "a:1"))
+  }
+
   @Test func aParentSignsOffOnlyItsOwnChildren() throws {
     var table = PollTable(lifetime: .seconds(30), capacity: 10)
     var reports = ReportTable()

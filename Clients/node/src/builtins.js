@@ -19,6 +19,7 @@ module.exports = {
   path: builtin('path') ?? require('node:path'),
   threads: builtin('worker_threads') ?? require('node:worker_threads'),
   timers: builtin('timers') ?? require('node:timers'),
+  tty: builtin('tty') ?? require('node:tty'),
   util: builtin('util') ?? require('node:util'),
   zlib: builtin('zlib') ?? require('node:zlib'),
   // Jest gives each test file a copy of `process` that never emits `exit`, and may stop its clock.

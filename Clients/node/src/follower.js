@@ -67,7 +67,7 @@ class Follower {
   /**
    * @param {string} prefix
    * @param {import('./versions.js').Versions} versions
-   * @param {import('../index').Options<any>} options The options, with `env`, `log`, `program` and `once` filled in.
+   * @param {import('../index').Options<any> & { isInTerminal?: boolean }} options The options, with `env`, `log`, `program` and `once` filled in.
    */
   constructor(prefix, versions, options) {
     const { env, savedCopy, log } = options;

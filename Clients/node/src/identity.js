@@ -1,7 +1,7 @@
 // The name under which a process appears in `status`, `wait` and rollouts, and what it declares about itself.
 'use strict';
 
-const { cluster, os, realProcess, threads } = require('./builtins.js');
+const { cluster, fs, os, realProcess, threads, tty } = require('./builtins.js');
 const { Unavailable } = require('./errors.js');
 
 /** @typedef {import('./request.js').Environment} Environment */
@@ -38,13 +38,26 @@ function isJob(option, env) {
   throw new Unavailable(`${option ? 'the option once' : 'CONFIGSYNC_ONCE'} must be 1, true, 0 or false`);
 }
 
+/** Returns true if a standard stream is a terminal that has this process in its foreground. */
+function isInForeground() {
+  if (![0, 1, 2].some((descriptor) => tty.isatty(descriptor))) return false;
+  try {
+    const stat = fs.readFileSync('/proc/self/stat', 'utf8');
+    const [, , group, , , foreground] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    return group === foreground;
+  } catch {
+    // Only Linux tells Node which group is in the foreground.
+    return true;
+  }
+}
+
 /**
  * Returns the headers. A cluster's workers also name their primary, and are canaries together with it.
  * @param {string} prefix
- * @param {import('../index').Options<any>} options
+ * @param {import('../index').Options<any> & { isInTerminal?: boolean }} options
  * @returns {Record<string, string>}
  */
-function identity(prefix, { instance, env, labels = {}, program, once }) {
+function identity(prefix, { instance, env, labels = {}, program, once, isInTerminal }) {
   const count = (counts.get(prefix) ?? 0) + 1;
   counts.set(prefix, count);
   const number = (threads.threadId ? `#t${threads.threadId}` : '') + (count > 1 ? `#${count}` : '');
@@ -57,9 +70,10 @@ function identity(prefix, { instance, env, labels = {}, program, once }) {
     'Configsync-Parent': String(instance ? 0 : parent),
   };
   if (program) headers['Configsync-Program'] = program;
+  if (isInTerminal) headers['Configsync-Terminal'] = 'true';
   const pairs = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
   if (pairs.length > 0) headers['Configsync-Labels'] = pairs.join(',');
   return headers;
 }
 
-module.exports = { declaredProgram, identity, isJob };
+module.exports = { declaredProgram, identity, isInForeground, isJob };

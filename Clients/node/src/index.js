@@ -7,7 +7,7 @@ const { MAX_DELAY } = require('./clock.js');
 const { fake, fixed } = require('./doubles.js');
 const { Reject, Unavailable, reasonFor } = require('./errors.js');
 const { Follower } = require('./follower.js');
-const { declaredProgram, isJob } = require('./identity.js');
+const { declaredProgram, isInForeground, isJob } = require('./identity.js');
 const { parse } = require('./json.js');
 const { LocalFile } = require('./local-file.js');
 const { close, closeAtExit } = require('./sign-off.js');
@@ -17,6 +17,8 @@ const { Versions } = require('./versions.js');
 async function follow(prefix, decode, options = {}) {
   const { onChange, timeout = 30_000, env = process.env, log = console.error } = options;
   const program = declaredProgram(options.program, env);
+  // A shell in a pod inherits the environment variables, so only an option declares a service.
+  const isInTerminal = !options.program && !options.instance && isInForeground();
   const once = isJob(options.once, env);
   const versions = new Versions(accept, log);
   let closing;
@@ -45,7 +47,7 @@ async function follow(prefix, decode, options = {}) {
   const folder = `/${prefix}/`.replace(/^\/+|\/+$/g, '/');
   const source = env.CONFIGSYNC_LOCAL_FILE
     ? new LocalFile(env.CONFIGSYNC_LOCAL_FILE, versions)
-    : new Follower(folder, versions, { ...options, env, log, program, once });
+    : new Follower(folder, versions, { ...options, env, log, program, once, isInTerminal });
   closeAtExit(source);
   // A poll doesn't keep the process alive, but the start must.
   const keepAlive = timers.setInterval(() => {}, MAX_DELAY);

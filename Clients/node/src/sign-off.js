@@ -22,6 +22,9 @@ const THREAD_CODE = `
   });
 `;
 
+/** Many handlers of SIGINT and SIGTERM exit with 128 plus the signal's number. */
+const CLEAN_CODES = [0, 130, 143];
+
 /** @type {Set<Source>} The sources that have not signed off. */
 const sources = new Set();
 
@@ -49,7 +52,7 @@ async function close(source, ending) {
 function closeAll(code) {
   const requests = [];
   for (const source of sources) {
-    const request = source.stop(Number(code) === 0 ? 'clean' : 'error');
+    const request = source.stop(CLEAN_CODES.includes(Number(code)) ? 'clean' : 'error');
     try {
       if (request) requests.push(prepareSync(request));
     } catch {

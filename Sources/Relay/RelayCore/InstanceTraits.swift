@@ -5,6 +5,8 @@ package struct InstanceTraits: Sendable {
   /// The declared name of its program.
   package var program: String?
   package var isJob: Bool = false
+  /// See `ConsumerRecord.isInTerminal`.
+  package var isInTerminal: Bool = false
   /// See `ConsumerRecord.certificateExpiry`.
   package var certificateExpiry: String?
   /// The name `HOST:PID` of the process that has started it, or its own if it has no parent; nil if it doesn't say.

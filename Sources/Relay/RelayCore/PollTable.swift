@@ -154,7 +154,7 @@ package struct PollTable: Sendable {
         tracked.instance.report, from: tracked.reporter, in: &reports, lasting: lifetime, at: now)
       reports.remove(tracked.reporter, after: hasRejected ? .crash : farewell)
     } else {
-      leaveLiveKeys(tracked, after: request.traits, reports: &reports, at: now)
+      leaveLiveKeys(tracked, after: request, reports: &reports, at: now)
     }
     // The entry stays, so that a request that is still open can't bring the instance back.
     instances[request.name]?.request = request.number
@@ -191,10 +191,15 @@ package struct PollTable: Sendable {
 
   /// Files an exit against the live keys, even if the instance was about to get a candidate.
   private mutating func leaveLiveKeys(
-    _ tracked: Tracked, after traits: InstanceTraits, reports: inout ReportTable, at now: Duration
+    _ tracked: Tracked, after request: Request, reports: inout ReportTable, at now: Duration
   ) {
     var records: [ConsumerRecord] = tracked.instance.report.records
     records[0].candidate = nil
+    let traits: InstanceTraits = request.traits
+    // A child that exits cleanly says nothing about the crashes of its parent, whose program it shares.
+    if traits.outcome == .clean, traits.parent ?? request.name.instance != request.name.instance {
+      records[0].outcome = .unknown
+    }
     file(
       ConsumerReport(records: records), from: tracked.reporter, in: &reports, lasting: lifetime,
       at: now)

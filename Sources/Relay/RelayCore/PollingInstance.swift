@@ -43,6 +43,7 @@ package struct PollingInstance: Sendable {
     record.program = ProgramTag(declared: traits.program, isJob: traits.isJob)
     record.programName = traits.program
     record.isJob = traits.isJob ? true : nil
+    record.isInTerminal = traits.isInTerminal ? true : nil
     record.certificateExpiry = traits.certificateExpiry
     record.outcome = traits.outcome
   }

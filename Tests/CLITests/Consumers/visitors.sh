@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # tier: integration
-# needs: none
-# `exec` in a terminal is a visitor beside a service, unless a flag declares it. An instance that drains has left.
+# needs: node
+# `exec` or a library in a terminal is a visitor beside a service, unless a flag declares it. An instance that drains has left.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
 
@@ -33,6 +33,14 @@ change api.yaml s/1/2/
 for _ in 1 2; do says 1 '' manage 1; done
 eventually says 0 '2 of 2 consumers' rollout /api/
 says 0 Healthy configsync check
+
+export CONFIGSYNC_RELAYS=http://127.0.0.1:${ports[3]} PYTHONPATH=$project/Clients/python/src PYTHONDONTWRITEBYTECODE=1
+background relay "$program" relay --prefix /api/ --listen-client-urls "http://127.0.0.1:${ports[2]}" --listen-http "$CONFIGSYNC_RELAYS"
+CONFIGSYNC_INSTANCE=python background python "${terminal[@]}" python3 -c \
+  'import configsync, time; configsync.follow("/api/", dict, timeout=None); time.sleep(900)'
+CONFIGSYNC_INSTANCE=node background node "${terminal[@]}" node -e \
+  "require('$project/Clients/node').follow('/api/', (keys) => keys, { timeout: 900_000 }).then(() => setTimeout(() => {}, 900_000))"
+eventually consumers_are 'select(.isVisitor) | .instance | sub(":.*"; "")' 'laptop node python'
 
 kill -TERM "${pids[web]}"
 eventually test -e ../draining

@@ -88,3 +88,9 @@ eventually has_left "${response#* }"
 eventually count_is 3
 quits
 says 0 Healthy configsync check
+
+# gunicorn swallows an exception during a worker's import.
+printf '%s\n' 'import configsync' 'configsync.follow("/production/api/", dict)' 'raise RuntimeError' >"$work/broken.py"
+crashes() { says 3 RuntimeError "$python" -m gunicorn --chdir "$work" --timeout 0 --bind "$address" broken:app; }
+is_failing() { crashes && says 1 'keeps failing' configsync check; }
+eventually is_failing

@@ -111,6 +111,15 @@ class Declarations(Case):
             self.assertEqual(self.relay.last("Outcome"), outcome)
             self.assertEqual(self.relay.last("Exit"), failure)
 
+    def test_a_typo_in_a_console_is_no_crash(self) -> None:
+        """The interpreter keeps that exception until its exit."""
+        lines = b"import configsync\nconfigsync.follow('/a/', int, once=True)\ntypo\n"
+        command = [sys.executable, "-i"]
+        subprocess.run(
+            command, input=lines, env=os.environ | self.env, capture_output=True, check=True
+        )
+        self.assertEqual(self.relay.last("Outcome"), "clean")
+
     @patch("configsync._follower.MIN_RESPONSE_TIMEOUT", PATIENCE)
     def test_failed_start_blames_only_rejected_keys(self) -> None:
         """An outage is no evidence."""

@@ -5,6 +5,7 @@ import os
 import re
 import socket
 from collections.abc import Mapping
+from contextlib import suppress
 
 from ._errors import Unavailable
 from ._servers import is_uwsgi_master
@@ -31,6 +32,16 @@ def is_declared_job(option: bool | None, env: Mapping[str, str]) -> bool:
     return value in ("1", "true")
 
 
+def is_in_foreground() -> bool:
+    """Returns True if a standard stream is a terminal that has this process in its foreground."""
+    for descriptor in range(3):
+        # Windows has no process groups.
+        with suppress(OSError, AttributeError):
+            if os.tcgetpgrp(descriptor) == os.getpgrp():
+                return True
+    return False
+
+
 class Identity:
     """A name for each process. Workers also name their parent, and are canaries with it."""
 
@@ -43,12 +54,14 @@ class Identity:
         number: int,
         program: str | None,
         is_job: bool,
+        is_in_terminal: bool,
     ) -> None:
         """`number` counts the followers of one prefix in this process, from 1."""
         name = instance or env.get("CONFIGSYNC_INSTANCE") or socket.gethostname()
         self._name = name if number == 1 else f"{name}#{number}"
         self._labels = ",".join(f"{key}={value}" for key, value in labels.items())
         self._program = program
+        self._is_in_terminal = is_in_terminal
         self._name_header = "Configsync-Job" if is_job else "Configsync-Instance"
         parent = _spawning_process()
         # Workers share their environment, so only a name from the code can do without a PID.
@@ -65,6 +78,8 @@ class Identity:
             headers[self._name_header] = self._name if pid == self._owner else f"{self._name}:{pid}"
         if self._program:
             headers["Configsync-Program"] = self._program
+        if self._is_in_terminal:
+            headers["Configsync-Terminal"] = "true"
         if self._labels:
             headers["Configsync-Labels"] = self._labels
         return headers

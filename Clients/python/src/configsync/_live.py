@@ -10,7 +10,7 @@ from typing import Any, Generic, Self, TypeVar
 
 from ._callbacks import attempt, call_decoder, call_hook, refuse_async
 from ._follower import Follower
-from ._identity import Identity, declared_program, is_declared_job
+from ._identity import Identity, declared_program, is_declared_job, is_in_foreground
 from ._local_file import LocalFile
 from ._relays import Relays
 from ._saved_copy import SavedCopy
@@ -100,6 +100,8 @@ def follow(
     """
     refuse_async(decode=decode, on_change=on_change)
     env = os.environ if env is None else env
+    # A shell in a pod inherits the environment variables, so only an option declares a service.
+    is_in_terminal = not (program or instance) and is_in_foreground()
     program = declared_program(program, env)
     is_job = is_declared_job(once, env)
     if not is_job:
@@ -124,7 +126,13 @@ def follow(
         _counts[folder] += 1
         number = _counts[folder]
         identity = Identity(
-            instance, env, labels=labels or {}, number=number, program=program, is_job=is_job
+            instance,
+            env,
+            labels=labels or {},
+            number=number,
+            program=program,
+            is_job=is_job,
+            is_in_terminal=is_in_terminal,
         )
         copy = SavedCopy(saved_copy, folder) if saved_copy else None
         source = Follower(relays, identity, Versions(accept, copy))

@@ -1,6 +1,7 @@
-"""The special needs of uWSGI, gevent and Celery. The library imports none of them."""
+"""The special needs of uWSGI, gunicorn, gevent and Celery. The library imports none of them."""
 
 import _thread
+import inspect
 import os
 import sys
 import threading
@@ -57,6 +58,25 @@ def start_thread(run: Callable[[], None]) -> None:
         _thread.start_new_thread(run, ())
     else:
         threading.Thread(target=run, name="configsync", daemon=True).start()
+
+
+def loading_gunicorn_worker() -> object | None:
+    """Returns the gunicorn worker that is importing the caller, if there is one."""
+    if not (workers := sys.modules.get("gunicorn.workers.base")):
+        return None
+    frame = inspect.currentframe()
+    while frame:
+        if frame.f_code.co_name == "init_process":
+            worker: object = frame.f_locals.get("self")
+            if isinstance(worker, workers.Worker):
+                return worker
+        frame = frame.f_back
+    return None
+
+
+def has_failed_to_boot(worker: object | None) -> bool:
+    """Returns True if a worker exits before it has booted. gunicorn swallows that exception."""
+    return bool(getattr(worker, "alive", False)) and not getattr(worker, "booted", True)
 
 
 def on_celery_child_exit(receiver: Callable[..., None]) -> None:

@@ -5,7 +5,12 @@ import multiprocessing.util
 import os
 import sys
 
-from ._servers import on_celery_child_exit, start_thread
+from ._servers import (
+    has_failed_to_boot,
+    loading_gunicorn_worker,
+    on_celery_child_exit,
+    start_thread,
+)
 from ._sockets import disconnect_inherited
 from ._source import Source, is_failure
 
@@ -19,6 +24,7 @@ class Subscription:
     def __init__(self, source: Source, *, is_job: bool) -> None:
         self.source = source
         self.is_job = is_job
+        self.worker = loading_gunicorn_worker()
         _open.append(self)
         _close_with_celery_child()
         if not is_job:
@@ -38,13 +44,15 @@ _open: list[Subscription] = []
 
 def close_all() -> None:
     """Signs off everywhere, and reports an exception that ends the process as a crash."""
-    # The interpreter stores an uncaught exception before it runs the exit handlers.
-    _close_all(failed=is_failure(sys.exception() or getattr(sys, "last_value", None)))
+    # The interpreter stores an uncaught exception before it runs the exit handlers. A console
+    # also stores each typo, and continues.
+    uncaught = None if hasattr(sys, "ps1") else getattr(sys, "last_value", None)
+    _close_all(failed=is_failure(sys.exception() or uncaught))
 
 
 def _close_all(*, failed: bool) -> None:
     for subscription in list(_open):
-        subscription.close(failed=failed)
+        subscription.close(failed=failed or has_failed_to_boot(subscription.worker))
 
 
 def _continue_in_child() -> None:
@@ -53,6 +61,7 @@ def _continue_in_child() -> None:
     _open[:] = [subscription for subscription in _open if not subscription.is_job]
     for subscription in _open:
         subscription.source = subscription.source.for_child()
+        subscription.worker = None
         start_thread(subscription.source.run)
 
 

@@ -17,7 +17,7 @@ extension Roster {
     guard !visitors.isEmpty else { return nil }
     let names: [String] = visitors.map { oneLine($0, bytes: HealthLimits.nameBytes) }
     return "\(shortList(of: names, limit: 10)) of \(oneLine(prefix)): "
-      + "exec in a terminal is a visitor; pass --program if it runs a service"
+      + "a process in a terminal is a visitor; if it is a service, pass --program or the library's option"
   }
 
   /// The facts that may hide a failure, although they are no problem: records that share a name, and crashing pods.

@@ -166,6 +166,7 @@ extension InstanceTraits {
       throw ConfigProblem(.badRequest, "Configsync-Program must be \(ProgramName.rule)")
     }
     isJob = request.headers.contains(name: "configsync-job")
+    isInTerminal = request.headers.first(name: "configsync-terminal") == "true"
     certificateExpiry = request.peer?.reportedExpiry()?.formatted(.iso8601)
     if let instance, let process, process != 0 {
       parent = ConsumerRecord(instance: instance, prefix: "").stableName + ":\(process)"

@@ -84,10 +84,11 @@ final class PollBoard: Sendable {
       ..<(process == nil ? instance.endIndex : colon ?? instance.endIndex)]
     // A library numbers the further followers of one process.
     if request.parent != nil { name = name.prefix { $0 != "#" } }
-    let profile = CanaryProfile(
+    var profile = CanaryProfile(
       name: String(name),
       labels: relay.settings.labels.merging(request.labels) { $1 },
       leaseSeconds: Int(relay.settings.recordLifetime.components.seconds))
+    profile.isInTerminal = request.traits.isInTerminal ? true : nil
     let number: UInt64 =
       ticket?.id
       ?? state.withLock { state in
