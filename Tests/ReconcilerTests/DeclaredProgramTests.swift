@@ -68,8 +68,18 @@ struct DeclaredProgramTests {
     #expect(record.prefixes.map(\.visitors) == [[console]] && record.prefixes[0].selected == 1)
   }
 
-  @Test func aTerminalWithoutOtherInstancesIsTheCanary() async throws {
+  @Test func aDeclaredCanarysCrashCountsAfterAnEarlierFailure() async throws {
     var fleet = try MixedFleet(seed: 1)
+    try fleet.start(.exec)
+    try fleet.end(fleet.start(.library), with: .crash)
+    let worker: String = try fleet.start(.library)
+    let record: RolloutRecord = try await rollOut(to: &fleet) { try $0.end(worker, with: .crash) }
+    #expect(record.phase == .failed)
+  }
+
+  @Test func aTerminalWithoutOtherServersIsTheCanary() async throws {
+    var fleet = try MixedFleet(seed: 1)
+    try fleet.end(fleet.start(.execJob), with: .crash)
     let console: String = try fleet.start(.terminal)
     let record: RolloutRecord = try await rollOut(to: &fleet) { try $0.end(console, with: .crash) }
     #expect(record.phase == .failed)

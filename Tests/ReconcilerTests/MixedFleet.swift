@@ -5,7 +5,7 @@ import StoreModel
 import TestSupport
 import Testing
 
-/// One prefix with every kind of consumer, read by the real monitor and by the real health report.
+/// A prefix with every kind of consumer, read by the real monitor and by the real health report.
 struct MixedFleet {
   enum Kind: CaseIterable {
     case exec, execJob, library, undeclaredLibrary, libraryJob

@@ -186,6 +186,7 @@ private let web: String = "/production/web/"
     request.added = ["i1"]
     request.former = ["i1", "i2", "i3"]
     request.stepSeconds = 8
+    request.coversAllPrograms = true
     #expect(fleet.requests == [request])
   }
 

@@ -105,6 +105,15 @@ struct RosterTests {
     }
   }
 
+  @Test mutating func aJobThatFinishesOnItsSavedCopyHasFailedOnTheLiveKeys() throws {
+    var record: ConsumerRecord = Self.record("cron")
+    record.isJob = true
+    record.rejected = .init(revision: 9, keys: 1, since: "")
+    report(record, as: 1)
+    end(1, with: .completion)
+    #expect(try roster().failures.map(\.record.accepted?.revision) == [9])
+  }
+
   @Test func entriesOf0120AreRead() throws {
     let fields: String =
       #""prefix":"/a/","program":7,"since":1,"seen":2,"leaseSeconds":30,"isAdditional":true"#

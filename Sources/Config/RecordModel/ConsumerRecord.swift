@@ -47,7 +47,7 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
   package var isLibrary: Bool?
   /// Set in the last record of a library instance that has signed off.
   package var outcome: Outcome?
-  /// True for `exec` in a terminal's foreground, unless a flag has declared its program or instance.
+  /// True for a process in a terminal's foreground, unless a flag or an option has declared its program or instance.
   package var isInTerminal: Bool?
   /// See `Visitors`. Readers set it, whatever is stored.
   package var isVisitor: Bool?

@@ -15,6 +15,12 @@ extension SchemaNode {
       ("prometheus", prometheus),
       ("query", .string("PromQL. Its strings can use {{canary}}, {{baseline}} and {{folder}}.")),
       ("max", .typed("The highest healthy result.", ["number"])),
+      (
+        "programs",
+        .list(
+          "The declared programs that are its canaries and its baseline.", minimum: 1,
+          of: .string("The name of a program."))
+      ),
       ("delay", .duration("The time from the start of a step until the first query.")),
       ("interval", .duration("The time between queries.")),
     ])

@@ -71,13 +71,19 @@ struct PrometheusCheck: Sendable {
       }
     } catch {
       reading.result = .unknown
-      let failure: PrometheusServer.Failure? = error as? PrometheusServer.Failure
-      let advice: String =
-        failure?.isEmpty == true && request.coversAllPrograms && query.uses(.canary)
-        ? "; if only some programs have the metric, list them in the check's 'programs'" : ""
-      reading.reason = oneLine((failure?.reason ?? "\(error)") + subject + advice)
+      reading.reason = reason(for: error, about: subject, in: request)
     }
     return reading
+  }
+
+  private func reason(for error: any Error, about subject: String, in request: CheckRequest)
+    -> String
+  {
+    let failure: PrometheusServer.Failure? = error as? PrometheusServer.Failure
+    let advice: String =
+      failure?.isEmpty == true && request.coversAllPrograms && query.uses(.canary)
+      ? "; if only some programs have the metric, list them in the check's 'programs'" : ""
+    return oneLine((failure?.reason ?? "\(error)") + subject + advice)
   }
 
   /// Returns the canaries, or the instances that they replaced, as they were before the rollout.

@@ -100,7 +100,9 @@ package struct RecentInstance: Hashable, Sendable, Codable {
       entry.state = .rejected
       entry.commit = record.candidate?.commit
       entry.hasRecovered = isRejected && record.accepted != nil && record.rejected == nil
-    case .crash:
+    // A job that has run on its saved copy has not finished with the keys that it rejected.
+    case .crash,
+      .completion where record.rejected != nil && record.candidate == nil:
       entry.state = .failed
       entry.position = record.rejected ?? record.accepted
       entry.startRevision = start.revision

@@ -14,6 +14,8 @@ package struct RosterFeed: Sendable {
 
   /// The running and silent instances that have an entry, by its key.
   private var tracked: [String: Tracked] = [:]
+  /// The start of each process in the last summary, also of those whose slot another one has taken.
+  private var starts: [Int64: RecentInstance.Start] = [:]
   /// The processes in the last summary whose end is in the roster.
   private var ended: Set<Int64> = []
   /// The time at which each `ran` entry was written, by its key.
@@ -30,6 +32,7 @@ package struct RosterFeed: Sendable {
     var changes: Changes = endings(
       in: summaries, departures: report.departures ?? [],
       beside: expanded.joined().map(\.record).filter { $0.instances != nil }, now: now)
+    starts = Dictionary(summaries.joined().map { ($0.id, starts[$0.id] ?? now) }) { $1 }
     for entry in dueRuns(in: report, now: now) { changes[entry.key] = entry }
     let known = Set(tracked.values.map(\.id))
     var present: Set<String> = []
@@ -104,7 +107,8 @@ package struct RosterFeed: Sendable {
         $0.prefix == process.record.prefix && $0.program == process.record.program
       }
       let start: RecentInstance.Start =
-        byID[process.id]?.first?.start ?? (time: now.time, revision: isSampled ? nil : now.revision)
+        byID[process.id]?.first?.start ?? (isSampled ? nil : starts[process.id])
+        ?? (time: now.time, revision: isSampled ? nil : now.revision)
       for entry in RecentInstance.entries(
         of: process.record, after: farewell, since: start, now: now.time)
       {

@@ -1,6 +1,6 @@
 /// Tells a person's commands from the instances of a service.
 ///
-/// A visitor is `exec` in a terminal's foreground, on a prefix that has a running, silent or failed instance without a
+/// A visitor is a process in a terminal's foreground, on a prefix that has a running, silent or failed instance without a
 /// terminal. It is never a canary, doesn't count for `wait`, and raises no problem.
 package struct Visitors: Sendable {
   private let occupied: Set<String>
@@ -8,10 +8,10 @@ package struct Visitors: Sendable {
   package init(among records: some Sequence<ConsumerRecord>, entries: some Sequence<RecentInstance>)
   {
     let running: [String] = records.filter {
-      $0.isInTerminal != true && $0.isJob != true && $0.isStopping != true
+      $0.isInTerminal != true && $0.isJob != true && $0.farewell == nil
     }.map(\.prefix)
     let remembered: [String] = entries.filter {
-      $0.isInTerminal != true && [.running, .failed].contains($0.state)
+      $0.isInTerminal != true && $0.isJob != true && [.running, .failed].contains($0.state)
     }.map(\.prefix)
     occupied = Set(running + remembered)
   }

@@ -67,10 +67,11 @@ struct FleetReading {
     let roster: Roster? = rosters[prefix]
     guard roster?.visitors.contains(loss.name) != true else { return false }
     guard let crash: TrialMarker.Crash = loss.crash, let program: ProgramTag = crash.program,
+      crash.programName == nil,
       consumers[prefix]?.contains(where: { $0.record.program == program }) != true
     else { return true }
-    // A program that doesn't work on the live keys blames nothing, beside instances that do.
-    return roster?.canBlameCandidate(program, named: crash.programName) != false
+    // A command that doesn't work on the live keys blames nothing, beside instances that do.
+    return roster?.canBlameCandidate(program, named: nil) != false
       && (roster?.works(program) == true || !isServed(prefix))
   }
 
