@@ -73,7 +73,8 @@ revert() { git revert --no-commit "$1" && commit_as "Revert ${1:0:7}"; }       #
 # LEASE is the time until a standby takes over.
 # shellcheck disable=SC2120 # Scenarios pass a name and flags.
 start_daemon() { # [NAME [FLAG...]]
-  local flags=(--repo "$work/repository" --interval 200ms --secret-key "$key")
+  # An idle poll of the debug build is not free, so only a run that measures deadlines polls more often.
+  local flags=(--repo "$work/repository" --interval "$([ -n "${DEADLINES:-}" ] && echo 200ms || echo 500ms)" --secret-key "$key")
   [ "${2:-}" != --config ] || flags=()
   background "${1:-daemon}" "$program" run "${flags[@]}" --lease-ttl "${LEASE:-60s}" "${@:2}"
 }
