@@ -29,10 +29,10 @@ set_rules() { # none | owners | signatures | both
 }
 
 # Pushes the first commit, and starts a member with a reconciler and a console. Each poll costs a TLS handshake in Git and a
-# process in Gitea, so a long scenario passes `on-demand`: the reconciler then polls only when a check waits for a commit.
-follow_provider() { # [on-demand]
+# process in Gitea, so a long scenario sets POLLING=on-demand: the reconciler then polls only when a check waits for a commit.
+follow_provider() {
   local interval=1s
-  polling=${1:-}
+  polling=${POLLING:-}
   [ -z "$polling" ] || interval=24h
   echo 'replicas: 1' >prod.yaml && commit && git push -qu origin main
   cat >"$work/sources.yaml" <<END

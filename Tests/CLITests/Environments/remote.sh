@@ -27,7 +27,7 @@ background run "$program" run --config "$work/run.yaml" --mirror-dir "$work/mirr
 background qa "$program" run --repo "$url" --source qa --only /qa/ --access ignore --interval 1s --mirror-dir "$work/mirrors"
 for name in staging production qa; do eventually has /$name/api/pool 1; done
 
-echo 'freeze: [{cron: "* * * * *", duration: 1h, under: [/production/]}]' >>configsync.yaml
+echo "freeze: [{cron: '0 $(date -u -d '-1 hour' +%-H) * * *', duration: 5h, under: [/production/]}]" >>configsync.yaml
 commit && git push -q
 eventually says 0 '' configsync wait HEAD
 echo 'pool: 2' >base/api.yaml

@@ -7,7 +7,7 @@
 source "${0%/*}/../Console/gitea-source.sh"
 signs=${GITEA_SIGNS:-always}
 serve_provider "$signs"
-follow_provider on-demand
+POLLING=on-demand follow_provider
 value=1
 
 is_accepted() { # RULES METHOD

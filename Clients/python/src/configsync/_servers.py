@@ -64,11 +64,12 @@ def loading_gunicorn_worker() -> object | None:
     """Returns the gunicorn worker that is importing the caller, if there is one."""
     if not (workers := sys.modules.get("gunicorn.workers.base")):
         return None
+    worker_class: type = workers.Worker
     frame = inspect.currentframe()
     while frame:
         if frame.f_code.co_name == "init_process":
             worker: object = frame.f_locals.get("self")
-            if isinstance(worker, workers.Worker):
+            if isinstance(worker, worker_class):
                 return worker
         frame = frame.f_back
     return None
