@@ -48,7 +48,15 @@ extension Consumer {
   /// Notes that the program has exited before it got the candidate that was offered, so that its exit can't blame that.
   package func noteUnusedCandidate() { trial.withLockedValue { $0.leave() } }
 
-  /// Tells the roster how a library instance has ended, and removes its record.
+  /// Tells the roster that a command has read the keys once and is done, so that its prefix has had a consumer.
+  package func noteFinishedJob() async {
+    guard publisher != nil else { return }
+    var job: ConsumerSettings = settings
+    job.isJob = true
+    await signOff(.clean, through: RecordPublisher(job), using: nil)
+  }
+
+  /// Tells the roster how a library instance or a job has ended, and removes its record.
   ///
   /// - Parameter writer: the consumer's own publisher, or a new one if that has already said farewell.
   func signOff(
@@ -64,7 +72,7 @@ extension Consumer {
     }.result
     writer.publish(lastPublication)
     await writer.withdraw(
-      shared, as: outcome == .error ? .crash : settings.isJob ? .completion : .exit)
+      shared, as: outcome == .error ? .crash : writer.isJob ? .completion : .exit)
   }
 
   /// Removes the record, even if the task is cancelled.

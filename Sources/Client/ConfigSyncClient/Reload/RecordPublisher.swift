@@ -44,6 +44,7 @@ final class RecordPublisher: Sendable {
     relay = ReportStream(lifetime: .seconds(settings.leaseSeconds))
   }
 
+  var isJob: Bool { settings.isJob }
   private var leaseSeconds: Int64 { settings.leaseSeconds }
 
   /// Replaces the record that is to be sent.

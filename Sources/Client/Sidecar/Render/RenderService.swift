@@ -20,7 +20,9 @@ package final class RenderService: Sendable {
 
   /// Writes the outputs once.
   package func runOnce() async throws {
-    try await withCleanup { try await makeConsumer().start() }
+    let consumer: Consumer = makeConsumer()
+    try await withCleanup { try await consumer.start() }
+    await consumer.noteFinishedJob()
   }
 
   /// Runs until the task is cancelled or shut down gracefully.
