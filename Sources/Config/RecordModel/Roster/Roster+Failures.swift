@@ -48,7 +48,7 @@ extension Roster {
     let instance: RecentInstance = entry.instance
     let isOnCandidate: Bool =
       instance.state == .rejected && instance.commit != nil
-      && canBlameCandidate(instance.program, named: instance.programName)
+      && blamesCandidate(instance)
     guard instance.state == .failed || isOnCandidate else { return nil }
     // An old process that stops during a crash loop says nothing about the new ones.
     let cleanStart: Int64 = last(.closed, of: instance.program)?.instance.startRevision ?? 0

@@ -94,7 +94,13 @@ package struct Roster: Sendable {
 
   /// The instances that have exited after a failure that counts against their candidate.
   package var failedCanaries: [RecentInstance] {
-    instances(.rejected).filter { canBlameCandidate($0.program, named: $0.programName) }
+    instances(.rejected).filter(blamesCandidate)
+  }
+
+  /// An instance that has returned to the live keys has worked, even if no entry of its program says so.
+  func blamesCandidate(_ rejected: RecentInstance) -> Bool {
+    rejected.hasRecovered == true
+      || canBlameCandidate(rejected.program, named: rejected.programName)
   }
 
   /// Returns an instance of each program that has run in the last seven days, outside a terminal.
