@@ -60,8 +60,12 @@ extension RevisionWriter {
         inputs.source.facts(of: commit), after: files.commit, of: inputs.source)
     {
       let origin: CommitFacts = claim.origins.last ?? claim.facts
-      return found.credit(
-        own, to: origin, through: origin == claim.facts ? nil : MergeRecord(of: claim.facts))
+      // After a `git pull`, the revert is on the merge's first parent, so nobody has merged it.
+      var isMerged: Bool = false
+      if origin != claim.facts, let first: CommitID = claim.facts.parents.first {
+        isMerged = try await !inputs.source.isAncestor(origin.commit, of: first)
+      }
+      return found.credit(own, to: origin, through: isMerged ? MergeRecord(of: claim.facts) : nil)
     }
     // An emergency rollback brings back the values of earlier commits.
     let restored: KeySpace = try await inputs.files.keys(of: rollback.to) ?? .empty
