@@ -51,11 +51,12 @@ says 1 'would both become the environment variable POOL_MAX_SIZE' rollout /app/
 change app.yaml '$d'
 rollout /app/
 same "$(grep -c started "$work/exec.log")" 2
-# A program that outlives the wish to end it is not started again, and the store is told.
+# A program that outlives the wish to end it is not started again. It has left, so `wait` ignores its rejection.
 kill -INT "${pids[exec]}"
 logs exec 'got INT'
 change app.yaml 's/size: 2/size: 3/'
-says 1 'was asked to stop' rollout /app/
+eventually says 0 'was asked to stop' configsync status -o json
+says 0 '0 of 0' rollout /app/ --at-least 0
 read -r first child <"$work/service.pid"
 ends exec 9 TERM
 test ! -e "/proc/$first" -a ! -e "/proc/$child"
