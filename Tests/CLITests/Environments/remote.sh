@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # tier: integration
 # needs: none
+# timed: `rollback` gives the cluster 5 s to name its sources
 # Sources that differ only in `only` follow one remote URL, in one reconciler and in two. A freeze of one fails no rollback of another.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # tier: integration
 # needs: none
+# timed: `rollback` gives the cluster 5 s to name its sources
 # The sources that wait, set --wait and rollback --wait cover, with one environment in a cluster and with two.
 # shellcheck source=Tests/CLITests/scenario.sh
 . "$(dirname "$0")/../scenario.sh"
