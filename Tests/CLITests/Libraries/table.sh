@@ -75,8 +75,15 @@ start_edge second 4
 # A mistyped prefix fails with the relay's message.
 use_certificate api
 fails_to_start() { says 1 "$2" service "$1" /production/typo/ && grep -q "no valid configuration.*$2" "$work/commands.log"; }
-# On a busy machine, the time may be up before the first response.
-has_typo() { : >"$work/commands.log" && TIMEOUT=2 eventually fails_to_start "$1" 'no keys below /production/typo/'; }
+# On a busy machine, the time may be up before the first response. The next attempt then gets more.
+has_typo() {
+  local seconds
+  for seconds in 2 10 60; do
+    : >"$work/commands.log"
+    if TIMEOUT=$seconds fails_to_start "$1" 'no keys below /production/typo/'; then return; fi
+  done
+  false
+}
 each has_typo
 
 # A local file takes the place of the relays.
@@ -158,6 +165,8 @@ release v5
 start swift
 each soon_reports "[0-9]+ $head [0-9]+ false -"
 accepted=$head
+# A return to the same keys would skip its rollout below, so these have one more.
+sed -i '1i extra: 1' production/*.yaml
 release reject
 each soon_reports "[0-9]+ $accepted [0-9]+ false [0-9]+ [0-9]+ version is not supported"
 is_rejecting() { # LANGUAGE
@@ -167,10 +176,12 @@ is_rejecting() { # LANGUAGE
 }
 changed=$(revision_of /production/go/version)
 for language in "${languages[@]}"; do eventually is_rejecting "$language"; done
+sed -i /^extra:/d production/*.yaml
 release v6
+accepted=$head
 each soon_reports "[0-9]+ $head [0-9]+ false [0-9]+ [0-9]+ version is not supported"
 
-# A canary's status names the candidate, until its promotion.
+# A canary's status names the candidate, until it is withdrawn.
 steps '{percent: 100, bake: 10m}'
 commit_as 'Stage commits'
 goes_live
@@ -178,18 +189,19 @@ eventually rollout /production/ --at-least 5
 each version_for v7
 commit_as 'Release v7'
 each soon_reports "[0-9]+ $head [0-9]+ true .*"
-says 0 '' configsync rollout promote "$head" --skip --reason Test
-each soon_reports "[0-9]+ $head [0-9]+ false .*"
+says 0 '' configsync rollout abort "$head" --reason Test
+each soon_reports "[0-9]+ $accepted [0-9]+ false .*"
+revert "$head"
+goes_live
 quit swift
 unset 'languages[-1]'
 
 # A rejection or a crash fails a rollout, and a candidate is never saved.
 eventually is_listed 4
-for language in "${languages[@]}"; do eventually has_saved "$language" v7; done
 fails_rollout() { # LANGUAGE VERSION SIGNAL
   propose "$2" "production/$1"
   eventually record_is '"\(.failure.commit) \(.failure.signal)"' "$head $3"
-  has_saved "$1" v7
+  has_saved "$1" v6
   revert "$head"
   goes_live
 }
