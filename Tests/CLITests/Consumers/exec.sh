@@ -55,7 +55,8 @@ same "$(grep -c started "$work/exec.log")" 2
 kill -INT "${pids[exec]}"
 logs exec 'got INT'
 change app.yaml 's/size: 2/size: 3/'
-eventually says 0 'was asked to stop' configsync status -o json
+reasons() { configsync status -o json | jq -r '.consumers[].reason'; }
+eventually says 0 'was asked to stop' reasons
 says 0 '0 of 0' rollout /app/ --at-least 0
 read -r first child <"$work/service.pid"
 ends exec 9 TERM

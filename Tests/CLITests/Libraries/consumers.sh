@@ -56,15 +56,14 @@ start() { # ROLE CONSUMER
 # Also waits for the first value. If many start at once on a busy machine, their first requests time out.
 launch() { start "$2" "$3" && eventually uses "$@"; } # VERSION ROLE CONSUMER
 
-# Waits for the end of a consumer that has got SIGTERM.
-has_quit() { # ROLE CONSUMER
+# Stops a consumer, and waits for it. If many stop at once on a busy machine, their sign-offs time out.
+quit() { # ROLE CONSUMER
   case $2 in
-    exec | java) ends "$1-$2" 143 ;;
-    *) ends "$1-$2" 0 ;;
+    exec | java) ends "$1-$2" 143 TERM ;;
+    *) ends "$1-$2" 0 TERM ;;
   esac
 }
-terminate() { kill -TERM "${pids[$1-$2]}"; }                                       # ROLE CONSUMER
-uses() { same "$2-$3: $(tail -n 1 "$work/$2-$3.out")" "$2-$3: using $1 1"; }       # VERSION ROLE CONSUMER
+uses() { same "$2-$3: $(tail -n 1 "$work/$2-$3.out")" "$2-$3: using $1 1"; } # VERSION ROLE CONSUMER
 
 # Runs a command with each consumer as its last argument.
 each() { # COMMAND...

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # tier: integration
 # needs: go javac namespaces node swift-probe
-# timed: a rejected live version must be tried again within 30 s
+# timed: a rejected live version must be tried again within 30 s, and a consumer has 2 to 5 s to sign off
 # One contract holds for `exec`, `render` and the five libraries. Each function is a row of its table, and runs for all
 # seven side by side, with a prefix for each. These cells can't apply:
 #
@@ -128,8 +128,7 @@ rejected_commit() {
   all_report
   release production reject
   eventually prints_exactly "$(prefixes_but '')" prefixes_with consumer_rejected
-  each terminate web
-  each has_quit web
+  each quit web
   each_but render launch v2 web
   # The service of `render` starts with the file that is there.
   start web render
@@ -158,8 +157,7 @@ crash_loop() {
   each_but render fails_wait "$blame"
   # The alert ConsumerFailing fires on this metric.
   eventually says 0 "cause=\"consumer_failing\"} $((${#consumers[@]} - 1))" fetch "$CONFIGSYNC_ENDPOINTS/metrics"
-  terminate web render
-  has_quit web render
+  quit web render
 }
 
 # A step of one percent selects one instance of each program. Python and Node have a child, which follows too.
@@ -190,12 +188,10 @@ remaining() {
 }
 usual_stop() {
   all_report $((2 * ${#consumers[@]} + 4))
-  for step in terminate has_quit; do
-    each $step web
-    each $step worker
-    $step mail exec
-    $step report exec
-  done
+  each quit web
+  each quit worker
+  quit mail exec
+  quit report exec
   eventually prints_nothing remaining
 }
 
