@@ -35,6 +35,8 @@ updates() { # COUNT COMMAND
 }
 quits() { ends app "${1:-0}" TERM && eventually count_is 0; } # [CODE]
 
+env --default-signal "$python" -m python_recycling
+
 start_store
 propose v0
 start_daemon

@@ -83,7 +83,8 @@ class _Handler(BaseHTTPRequestHandler):
         with self.server.changed:
             self._note()
         # A released relay responds like this to a job.
-        self.send_error(HTTPStatus.BAD_REQUEST)
+        with suppress(OSError):
+            self.send_error(HTTPStatus.BAD_REQUEST)
 
     def log_message(self, *_: object) -> None:
         pass

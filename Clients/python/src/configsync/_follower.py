@@ -14,7 +14,7 @@ from typing import Literal, Self
 from ._errors import Unavailable, log
 from ._identity import Identity
 from ._relays import REQUEST_ERRORS, Relays, receive
-from ._source import is_failure
+from ._source import Exit, is_failure
 from ._status import Status
 from ._versions import Versions
 
@@ -66,7 +66,7 @@ class Follower:
             # The service has never run, so only its rejection says anything about the keys.
             outcome: Outcome = "error" if failed and self._versions.is_rejecting else "unknown"
             limit = SIGN_OFF_TIMEOUT if self._last_code or not failed else MIN_RESPONSE_TIMEOUT
-            self._sign_off(outcome, failed=failed, timeout=limit)
+            self._sign_off(outcome, "failure" if failed else None, timeout=limit)
             raise
 
     def run(self) -> None:
@@ -78,11 +78,11 @@ class Follower:
         """Returns a follower that shares no state with this one, whose greenlet may still run."""
         return type(self)(copy.copy(self._relays), self._identity, self._versions.for_child())
 
-    def close(self, *, failed: bool) -> None:
+    def close(self, kind: Exit) -> None:
         """Stops polling, and signs off."""
         with self._sending:
             self._closed.set()
-        self._sign_off("error" if failed else "clean", failed=failed)
+        self._sign_off("error" if kind == "failure" else "clean", kind)
 
     @property
     def _is_over(self) -> bool:
@@ -111,13 +111,13 @@ class Follower:
             time.sleep(pause)
 
     def _sign_off(
-        self, outcome: Outcome, *, failed: bool = False, timeout: float = SIGN_OFF_TIMEOUT
+        self, outcome: Outcome, kind: Exit = None, *, timeout: float = SIGN_OFF_TIMEOUT
     ) -> None:
         """Ignores errors, since the instance's record expires anyway."""
         headers = self._identity.headers(is_sign_off=True) | {"Configsync-Outcome": outcome}
         headers |= self._versions.acknowledgement.headers()
-        if failed:
-            headers["Configsync-Exit"] = "failure"
+        if kind:
+            headers["Configsync-Exit"] = kind
         # The polling thread may be moving to another address.
         relays = copy.copy(self._relays)
         deadline = time.monotonic() + timeout

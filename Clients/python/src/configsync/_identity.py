@@ -89,5 +89,10 @@ def _spawning_process() -> int | None:
     """Returns the PID of the process that has started this one with multiprocessing."""
     if parent := multiprocessing.parent_process():
         return parent.pid
-    # That is not set yet while a new process imports its parent's main module.
-    return os.getppid() if getattr(multiprocessing.current_process(), "_inheriting", 0) else None
+    # That is not set yet during this import.
+    return os.getppid() if is_importing_main() else None
+
+
+def is_importing_main() -> bool:
+    """Returns True while a new process of multiprocessing imports its parent's main module."""
+    return bool(getattr(multiprocessing.current_process(), "_inheriting", False))

@@ -46,7 +46,7 @@ class Live(Generic[T]):
     def close(self, *, failed: bool = False) -> None:
         """Stops following, and signs off. With `failed`, a canary fails its rollout."""
         if self._subscription:
-            self._subscription.close(failed=failed)
+            self._subscription.close("failure" if failed else None)
 
     def __enter__(self) -> Self:
         """Returns the object, which is closed at the end of the block."""

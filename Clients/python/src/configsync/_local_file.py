@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Self
 
 from ._errors import Reject, Unavailable, log
+from ._source import Exit
 from ._status import Status, next_revision, with_rejection
 
 # The seconds between two reads.
@@ -51,7 +52,7 @@ class LocalFile:
         child._closed = threading.Event()
         return child
 
-    def close(self, *, failed: bool) -> None:
+    def close(self, kind: Exit) -> None:
         """Stops reloading."""
         self._closed.set()
 

@@ -1,8 +1,12 @@
 """The interface of a relay and of a local file."""
 
-from typing import Protocol, Self
+from typing import Literal, Protocol, Self
 
 from ._status import Status
+
+# The value of Configsync-Exit. An exit is planned if a worker has done all the work that it was
+# started for. Any other clean exit may be the end of a hang, so a rollout counts it.
+Exit = Literal["failure", "planned"] | None
 
 
 def is_failure(error: BaseException | None) -> bool:
@@ -26,5 +30,5 @@ class Source(Protocol):
     def for_child(self) -> Self:
         """Returns the source with which a forked process continues."""
 
-    def close(self, *, failed: bool) -> None:
+    def close(self, kind: Exit) -> None:
         """Stops following, and signs off."""

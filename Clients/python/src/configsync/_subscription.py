@@ -5,17 +5,21 @@ import multiprocessing.util
 import os
 import sys
 
+from ._identity import is_importing_main
+from ._multiprocessing import has_target_returned, observe_targets
 from ._servers import (
     has_failed_to_boot,
+    is_recycled_by_uwsgi,
     loading_gunicorn_worker,
     on_celery_child_exit,
+    on_gunicorn_recycling,
     start_thread,
 )
 from ._sockets import disconnect_inherited
-from ._source import Source, is_failure
+from ._source import Exit, Source, is_failure
 
-# A pool process has other nonzero exit codes for being recycled or told to stop.
-CELERY_FAILURE = 1
+# The exit codes of a pool process that has failed or is recycled. Others mean that it was stopped.
+CELERY_EXITS: dict[int | None, Exit] = {1: "failure", 155: "planned"}
 
 
 class Subscription:
@@ -25,18 +29,21 @@ class Subscription:
         self.source = source
         self.is_job = is_job
         self.worker = loading_gunicorn_worker()
+        # True if the parent process follows too, and so shows a restart of the whole service.
+        self.is_inherited = is_importing_main()
         _open.append(self)
         _close_with_celery_child()
+        on_gunicorn_recycling(_close_recycled)
         if not is_job:
             start_thread(source.run)
 
-    def close(self, *, failed: bool) -> None:
+    def close(self, kind: Exit) -> None:
         """Stops following, and signs off unless another call has done so."""
         try:
             _open.remove(self)
         except ValueError:
             return
-        self.source.close(failed=failed)
+        self.source.close(kind)
 
 
 _open: list[Subscription] = []
@@ -47,12 +54,24 @@ def close_all() -> None:
     # The interpreter stores an uncaught exception before it runs the exit handlers. A console
     # also stores each typo, and continues.
     uncaught = None if hasattr(sys, "ps1") else getattr(sys, "last_value", None)
-    _close_all(failed=is_failure(sys.exception() or uncaught))
+    if is_failure(sys.exception() or uncaught):
+        _close_all("failure")
+    else:
+        _close_all("planned" if is_recycled_by_uwsgi() else None)
 
 
-def _close_all(*, failed: bool) -> None:
+def _close_all(kind: Exit) -> None:
     for subscription in list(_open):
-        subscription.close(failed=failed or has_failed_to_boot(subscription.worker))
+        if has_failed_to_boot(subscription.worker):
+            subscription.close("failure")
+        elif not kind and subscription.is_inherited and has_target_returned():
+            subscription.close("planned")
+        else:
+            subscription.close(kind)
+
+
+def _close_recycled() -> None:
+    _close_all("planned")
 
 
 def _continue_in_child() -> None:
@@ -62,7 +81,9 @@ def _continue_in_child() -> None:
     for subscription in _open:
         subscription.source = subscription.source.for_child()
         subscription.worker = None
+        subscription.is_inherited = True
         start_thread(subscription.source.run)
+    on_gunicorn_recycling(_close_recycled)
 
 
 def _close_with_worker(_: object = None) -> None:
@@ -75,10 +96,11 @@ def _close_with_celery_child() -> None:
 
 
 def _celery_child_exits(exitcode: int | None = None, **_: object) -> None:
-    _close_all(failed=exitcode == CELERY_FAILURE)
+    _close_all(CELERY_EXITS.get(exitcode))
 
 
 atexit.register(close_all)
+observe_targets()
 if multiprocessing.parent_process():
     _close_with_worker()
 multiprocessing.util.register_after_fork(Subscription, _close_with_worker)

@@ -1,0 +1,93 @@
+"""Tests of how workers of the real gunicorn, uWSGI and Celery sign off at a scripted relay."""
+
+import os
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+from python_stub import PATIENCE, Request, Stub
+
+WSGI = """
+import configsync, os, signal
+live = configsync.follow('/a/', int)
+def app(environ, respond):
+    if name := environ['PATH_INFO'][1:]:
+        os.kill(os.getpid(), signal.Signals[name])
+    respond('200 OK', [])
+    return []
+"""
+CELERY = """
+import celery, celery.signals, configsync
+live = configsync.follow('/a/', int)
+app = celery.Celery(broker='memory://')
+@app.task
+def task(): pass
+celery.signals.worker_ready.connect(lambda **_: task.delay(), weak=False)
+"""
+
+
+def first_exit(service: str, command: str, path: str = "/") -> str | None:
+    """Sends a server one request, and returns `Configsync-Exit` of the first sign-off."""
+    with (
+        Stub() as relay,
+        tempfile.TemporaryDirectory() as directory,
+        socket.create_server(("127.0.0.1", 0)) as listener,
+        socket.create_connection(listener.getsockname()) as client,
+    ):
+
+        def sign_offs() -> list[Request]:
+            return [request for request in relay.requests if request.method == "DELETE"]
+
+        Path(directory, "service.py").write_text(service)
+        client.sendall(f"GET {path} HTTP/1.0\r\n\r\n".encode())
+        client.shutdown(socket.SHUT_WR)
+        program, *arguments = command.format(socket=f"fd://{listener.fileno()}").split()
+        server = subprocess.Popen(
+            [Path(sys.executable).with_name(program), *arguments],
+            cwd=directory,
+            env=os.environ | {"CONFIGSYNC_RELAYS": relay.url, "HOME": directory},
+            pass_fds=[listener.fileno()],
+            start_new_session=True,
+        )
+        try:
+            relay.expect(sign_offs)
+            return sign_offs()[0].headers.get("Configsync-Exit")
+        finally:
+            os.killpg(server.pid, signal.SIGKILL)
+            server.wait(PATIENCE)
+            relay.stop()
+
+
+class Recycling(unittest.TestCase):
+    """Only a worker that has done its share of the work reports a planned exit."""
+
+    def test_gunicorn(self) -> None:
+        """The master sends SIGABRT at a timeout, which may hit a worker's last request."""
+        for options, path, expected in (
+            ("--max-requests 1", "/", "planned"),
+            ("--max-requests 1 --preload", "/", "planned"),
+            ("--max-requests 1 --preload", "/SIGABRT", None),
+            ("--max-requests 2 --preload", "/SIGTERM", None),
+        ):
+            command = f"gunicorn --bind {{socket}} --timeout 0 {options} service:app"
+            self.assertEqual(first_exit(WSGI, command, path), expected, (options, path))
+
+    def test_uwsgi(self) -> None:
+        """SIGHUP stops a worker after its request."""
+        start = "uwsgi --http-socket {socket} --module service:app --master --lazy-apps"
+        for limit, path, expected in (1, "/", "planned"), (2, "/SIGHUP", None):
+            command = f"{start} --min-worker-lifetime 0 --max-requests {limit}"
+            self.assertEqual(first_exit(WSGI, command, path), expected, limit)
+
+    def test_celery(self) -> None:
+        """The pool process has an exit code for this."""
+        command = "celery --app service worker --concurrency 1 --max-tasks-per-child 1"
+        self.assertEqual(first_exit(CELERY, command), "planned")
+
+
+if __name__ == "__main__":
+    unittest.main()
