@@ -10,9 +10,10 @@ serve_provider "$signs"
 POLLING=on-demand follow_provider
 value=1
 
+# Gitea commits a squash as the person who merges, and its message names the pull request.
 is_accepted() { # RULES METHOD
   case $1/$2 in
-    */commands | none/* | owners/merge | owners/rebase-merge | owners/update+merge) true ;;
+    */commands | none/* | owners/merge | owners/squash | owners/rebase-merge | owners/update+merge) true ;;
     signatures/squash) [ "$signs" = always ] ;;
     *) false ;;
   esac
