@@ -46,6 +46,15 @@ class Exits(unittest.TestCase):
                 [[value]] = self.sign_offs(method, start, "child.start()", "child.join()")
                 self.assertEqual(value == "planned", is_planned, (method, target))
 
+    def test_pool_signs_off_the_workers_that_it_terminates(self) -> None:
+        """That is planned unless a task is unfinished, which may hang."""
+        for method in "fork", "spawn":
+            for task, expected in ("pass", "planned"), ("pool.apply_async(signal.pause)", None):
+                start = "with context.Pool(1) as pool:"
+                [values] = self.sign_offs(method, start, f"    pool.apply(int); {task}")
+                self.assertEqual(values[:1], [expected], (method, task))
+                self.assertGreater(len(values), 1)
+
 
 if __name__ == "__main__":
     unittest.main()

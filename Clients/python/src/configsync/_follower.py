@@ -14,7 +14,7 @@ from typing import Literal, Self
 from ._errors import Unavailable, log
 from ._identity import Identity
 from ._relays import REQUEST_ERRORS, Relays, receive
-from ._source import Exit, is_failure
+from ._source import Children, Exit, is_failure
 from ._status import Status
 from ._versions import Versions
 
@@ -84,6 +84,21 @@ class Follower:
             self._closed.set()
         self._sign_off("error" if kind == "failure" else "clean", kind)
 
+    def sign_off_children(self, children: Children) -> None:
+        """Signs off for child processes, all within one timeout."""
+        # During an outage, the service must not wait for a relay after each batch.
+        if self._pause > MIN_PAUSE:
+            return
+        # With an ETag, the relay also refuses a first poll that this sign-off has overtaken.
+        inherited = self._versions.for_child().acknowledgement.headers()
+        deadline = time.monotonic() + SIGN_OFF_TIMEOUT
+        for pid in children.pids:
+            headers = self._identity.headers(is_sign_off=True, child=pid)
+            if children.are_ended_forks:
+                headers |= inherited
+            if not self._delete(headers, "unknown", children.kind, deadline):
+                return
+
     @property
     def _is_over(self) -> bool:
         return self._closed.is_set() or self._pid != os.getpid()
@@ -113,17 +128,24 @@ class Follower:
     def _sign_off(
         self, outcome: Outcome, kind: Exit = None, *, timeout: float = SIGN_OFF_TIMEOUT
     ) -> None:
-        """Ignores errors, since the instance's record expires anyway."""
-        headers = self._identity.headers(is_sign_off=True) | {"Configsync-Outcome": outcome}
+        headers = self._identity.headers(is_sign_off=True)
         headers |= self._versions.acknowledgement.headers()
+        self._delete(headers, outcome, kind, time.monotonic() + timeout)
+
+    def _delete(
+        self, headers: dict[str, str], outcome: Outcome, kind: Exit, deadline: float
+    ) -> bool:
+        """Returns False after an error, which is harmless, since the record expires anyway."""
+        headers = headers | {"Configsync-Outcome": outcome}
         if kind:
             headers["Configsync-Exit"] = kind
         # The polling thread may be moving to another address.
         relays = copy.copy(self._relays)
-        deadline = time.monotonic() + timeout
         with suppress(*REQUEST_ERRORS), closing(relays.connect(deadline)) as connection:
             relays.send(connection, "DELETE", headers, wait=0)
             receive(connection, deadline)
+            return True
+        return False
 
     def _step(self, deadline: float, *, may_wait: bool) -> float:
         """Polls once, retries a rejected version if that is due, and returns the next pause."""

@@ -70,9 +70,9 @@ class Identity:
         # uWSGI's master serves no requests, and runs no exit handler with which to sign off.
         self._unlisted = os.getpid() if is_uwsgi_master() and not is_job else None
 
-    def headers(self, *, is_sign_off: bool = False) -> dict[str, str]:
-        """Returns the headers for the current process."""
-        pid = os.getpid()
+    def headers(self, *, is_sign_off: bool = False, child: int | None = None) -> dict[str, str]:
+        """Returns the headers for the current process, or for its child with that PID."""
+        pid = child or os.getpid()
         headers = {"Configsync-Parent": str(self._parent)}
         if is_sign_off or pid != self._unlisted:
             headers[self._name_header] = self._name if pid == self._owner else f"{self._name}:{pid}"

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Self
 
 from ._errors import Reject, Unavailable, log
-from ._source import Exit
+from ._source import Children, Exit
 from ._status import Status, next_revision, with_rejection
 
 # The seconds between two reads.
@@ -55,6 +55,9 @@ class LocalFile:
     def close(self, kind: Exit) -> None:
         """Stops reloading."""
         self._closed.set()
+
+    def sign_off_children(self, children: Children) -> None:
+        """Does nothing, since a local file has no instances."""
 
     def _load(self) -> None:
         body = self._path.read_bytes()

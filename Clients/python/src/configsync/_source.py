@@ -1,12 +1,21 @@
 """The interface of a relay and of a local file."""
 
-from typing import Literal, Protocol, Self
+from typing import Literal, NamedTuple, Protocol, Self
 
 from ._status import Status
 
 # The value of Configsync-Exit. An exit is planned if a worker has done all the work that it was
 # started for. Any other clean exit may be the end of a hang, so a rollout counts it.
 Exit = Literal["failure", "planned"] | None
+
+
+class Children(NamedTuple):
+    """Child processes that can't sign off, and how they end."""
+
+    pids: list[int]
+    kind: Exit
+    are_ended_forks: bool = False
+    """True if they have ended, and had their parent's identity and version at their start."""
 
 
 def is_failure(error: BaseException | None) -> bool:
@@ -32,3 +41,6 @@ class Source(Protocol):
 
     def close(self, kind: Exit) -> None:
         """Stops following, and signs off."""
+
+    def sign_off_children(self, children: Children) -> None:
+        """Signs off for child processes that can't do so."""

@@ -6,7 +6,7 @@ import os
 import sys
 
 from ._identity import is_importing_main
-from ._multiprocessing import has_target_returned, observe_targets
+from ._multiprocessing import has_target_returned, observe_targets, on_pool_termination
 from ._servers import (
     has_failed_to_boot,
     is_recycled_by_uwsgi,
@@ -16,7 +16,7 @@ from ._servers import (
     start_thread,
 )
 from ._sockets import disconnect_inherited
-from ._source import Exit, Source, is_failure
+from ._source import Children, Exit, Source, is_failure
 
 # The exit codes of a pool process that has failed or is recycled. Others mean that it was stopped.
 CELERY_EXITS: dict[int | None, Exit] = {1: "failure", 155: "planned"}
@@ -74,6 +74,12 @@ def _close_recycled() -> None:
     _close_all("planned")
 
 
+def _sign_off_children(children: Children) -> None:
+    for subscription in list(_open):
+        if not subscription.is_job:
+            subscription.source.sign_off_children(children)
+
+
 def _continue_in_child() -> None:
     disconnect_inherited()
     # Only the process that has started a job knows how it ends.
@@ -101,6 +107,7 @@ def _celery_child_exits(exitcode: int | None = None, **_: object) -> None:
 
 atexit.register(close_all)
 observe_targets()
+on_pool_termination(_sign_off_children)
 if multiprocessing.parent_process():
     _close_with_worker()
 multiprocessing.util.register_after_fork(Subscription, _close_with_worker)
