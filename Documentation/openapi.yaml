@@ -185,7 +185,7 @@ components:
     Configsync-Exit:
       name: Configsync-Exit
       in: header
-      description: With `failure`, a canary counts as crashed. Any other value, or none, means a clean exit.
+      description: With `failure`, a canary counts as crashed. Any other value, or none, means a clean exit. With `planned` and a `Configsync-Outcome`, a rollout doesn't count the exit.
       schema: {type: string}
       example: failure
     Configsync-Outcome:

@@ -47,6 +47,10 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
   package var isLibrary: Bool?
   /// Set in the last record of a library instance that has signed off.
   package var outcome: Outcome?
+  /// True beside `outcome` if a worker has exited because it had finished its work.
+  package var isPlannedExit: Bool?
+  /// The ids of the workers that have recently made a planned exit; only in a relay's summary during a rollout.
+  package var plannedExits: [Int64]?
   /// True for a process in a terminal's foreground, unless a flag or an option has declared its program or instance.
   package var isInTerminal: Bool?
   /// See `Visitors`. Readers set it, whatever is stored.
@@ -142,12 +146,22 @@ extension ConsumerRecord {
   package static func identified(key: [UInt8], value: [UInt8], lease: Int64)
     -> [(id: Int64, record: ConsumerRecord)]
   {
+    stored(key: key, value: value, lease: lease)?.identified(lease: lease) ?? []
+  }
+
+  /// Returns the record or the summary in one key of the consumers' folder; nil if it has neither.
+  package static func stored(key: [UInt8], value: [UInt8], lease: Int64) -> ConsumerRecord? {
     // A service may write into its own folder. Anything but a record of that folder's prefix is no consumer.
     guard lease != 0, var record: ConsumerRecord = try? ReservedKeys.decode(from: value),
       key.elementsEqual(ReservedKeys.consumer(of: record.prefix, lease: lease).utf8)
-    else { return [] }
+    else { return nil }
     record.commits = nil
-    return record.expanded(lease: lease).map { id, record in
+    return record
+  }
+
+  /// Returns the records that a stored one stands for, each with the id of its process.
+  package func identified(lease: Int64) -> [(id: Int64, record: ConsumerRecord)] {
+    expanded(lease: lease).map { id, record in
       var own: ConsumerRecord = record
       own.isVisitor = nil
       return (id, own)

@@ -13,6 +13,8 @@ package struct InstanceTraits: Sendable {
   package var parent: String?
   /// Nil except in a sign-off, and for a library of 0.13.0.
   package var outcome: ConsumerRecord.Outcome?
+  /// See `ConsumerRecord.isPlannedExit`.
+  package var isPlannedExit: Bool = false
 
   package init() {}
 }

@@ -46,6 +46,7 @@ package struct PollingInstance: Sendable {
     record.isInTerminal = traits.isInTerminal ? true : nil
     record.certificateExpiry = traits.certificateExpiry
     record.outcome = traits.outcome
+    record.isPlannedExit = traits.isPlannedExit ? true : nil
   }
 
   var report: ConsumerReport {

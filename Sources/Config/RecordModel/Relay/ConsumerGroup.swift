@@ -58,6 +58,8 @@ package enum SummaryLimits {
   static let relays: Int = 500
   /// Farewells in a summary. The instances of further ones count as vanished.
   static let departures: Int = 10_000
+  /// Planned exits that a summary lists for a prefix. Further ones count as ordinary exits.
+  static let plannedExits: Int = 1_000
   /// Lost canaries that a relay remembers for a prefix. Further ones are dropped.
   static let lostCanaries: Int = 10_000
 }

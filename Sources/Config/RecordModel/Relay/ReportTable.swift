@@ -158,10 +158,15 @@ package struct ReportTable: Sendable {
         return child
       }
     }
+    let planned: [ExactText: [Int64]] = ReportTable.plannedExits(among: departures)
     let records: [ConsumerRecord] = groups.sorted { $0.key < $1.key }.map { prefix, parts in
-      ConsumerRecord(
+      let named: ConsumerRecord.Naming =
+        naming(prefix.description) ?? (markers[prefix] == nil ? .few : .all)
+      var record = ConsumerRecord(
         summarizing: ReportTable.withoutReplaced(parts), of: prefix.description, by: relay.name,
-        naming: naming(prefix.description) ?? (markers[prefix] == nil ? .few : .all))
+        naming: named)
+      if named == .all { record.plannedExits = planned[prefix] }
+      return record
     }
     let marked: [TrialMarker] = markers.sorted { $0.key < $1.key }.map(\.value)
     // A registered relay that is left out would count as missing.
@@ -194,6 +199,19 @@ package struct ReportTable: Sendable {
       }
       return record
     }
+  }
+
+  /// Returns the ids of the workers that have made a planned exit, by prefix.
+  private static func plannedExits(among departures: [ConsumerReport.Departure])
+    -> [ExactText: [Int64]]
+  {
+    var ids: [ExactText: [Int64]] = [:]
+    for departure in departures where departure.farewell == .exit {
+      for record in departure.records ?? [] where record.isPlannedExit == true {
+        ids[ExactText(record.prefix), default: []].append(departure.id)
+      }
+    }
+    return ids.mapValues { Array($0.prefix(SummaryLimits.plannedExits)) }
   }
 
   /// The rejection of an instance that has ended counts only until the instance is there again.

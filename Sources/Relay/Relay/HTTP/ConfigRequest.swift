@@ -172,6 +172,7 @@ extension InstanceTraits {
       parent = ConsumerRecord(instance: instance, prefix: "").stableName + ":\(process)"
     }
     if request.method == .DELETE {
+      isPlannedExit = request.headers.first(name: "configsync-exit")?.lowercased() == "planned"
       outcome = request.headers.first(name: "configsync-outcome").map {
         ConsumerRecord.Outcome(rawValue: $0.lowercased()) ?? .unknown
       }

@@ -70,6 +70,8 @@ struct CanaryCensus {
     /// The names of the canaries that have crashed, and of those whose marker has only outlived their record; sorted.
     var lost: [String] = []
     var silent: [String] = []
+    /// See `ConsumerRecord.plannedExits`.
+    var plannedExits: Set<Int64> = []
     var roster: Roster?
     /// See `Selection.skipsTerminals`.
     var skipsTerminals: Bool = false
@@ -139,6 +141,7 @@ struct CanaryCensus {
       else { continue }
       group.lost = fleet.crashed[prefix, default: []].sorted()
       group.silent = fleet.silent[prefix, default: []].sorted()
+      group.plannedExits = fleet.plannedExits[prefix, default: []]
       group.roster = fleet.rosters[prefix]
       group.skipsTerminals = fleet.visitors.arePossible(under: group.prefix)
       for entry in group.roster?.instances(.tried) ?? []

@@ -3,7 +3,8 @@ import RecordModel
 /// Compares the clean exits of canaries with those of other instances.
 ///
 /// A clean exit is how a deployment and an autoscaler stop an instance, but also how a liveness probe
-/// ends one that hangs. Only a clear excess among the canaries fails a rollout. Programs that also finish on the live keys don't count.
+/// ends one that hangs. Only a clear excess among the canaries fails a rollout. Programs that also finish on the live keys don't count,
+/// and neither do workers that report a planned exit.
 struct ExitTally: Sendable {
   private struct Process: Sendable {
     var name: String
@@ -12,6 +13,8 @@ struct ExitTally: Sendable {
     var isNew: Bool
     var program: ProgramTag?
     var isLibrary: Bool = false
+    /// Nil for an exit that an earlier monitor has counted.
+    var lease: Int64?
   }
 
   private struct Tally: Sendable {
@@ -19,12 +22,31 @@ struct ExitTally: Sendable {
     var exits: [(process: Process, time: Duration)] = []
     /// The number of processes that have started during the rollout.
     var starts: Int = 0
+    /// The canaries from before the rollout that have made a planned exit. A deployment replaces their successors instead.
+    var recycled: Int = 0
     /// The greatest number of canaries so far, and their greatest share of the instances.
     var canaries: Int = 0
     var share: Double = 0
 
     func exited(canaries: Bool) -> [Process] {
       exits.map(\.process).filter { $0.isCanary == canaries }
+    }
+
+    /// The exits of canaries that a deployment explains. It replaces each old process once, and may well begin with them.
+    var excused: Int {
+      let gone: [Process] = exited(canaries: true)
+      let old: Int = gone.count { !$0.isNew }
+      return min(starts, gone.count, old + recycled)
+    }
+
+    /// Forgets planned exits. A relay without a running instance reports them only with the next one.
+    mutating func forget(_ planned: Set<Int64>) {
+      func isPlanned(_ process: Process) -> Bool {
+        process.lease.map { planned.contains($0) } ?? false
+      }
+      let old: Int = exited(canaries: true).count { isPlanned($0) && !$0.isNew }
+      recycled += old
+      exits.removeAll { isPlanned($0.process) }
     }
   }
 
@@ -65,13 +87,16 @@ struct ExitTally: Sendable {
         if last != nil, known == nil { tally.starts += 1 }
         tally.running[instance.lease] = Process(
           name: instance.name, isCanary: instance.isSelected, isNew: known?.isNew ?? (last != nil),
-          program: instance.service.program, isLibrary: instance.record.isLibrary)
+          program: instance.service.program, isLibrary: instance.record.isLibrary,
+          lease: instance.lease)
       }
       let gone = (last?.running ?? [:]).filter { tally.running[$0.key] == nil }.sorted {
         $0.key < $1.key
       }
       tally.exits = (tally.exits.filter { now - $0.time < window } + gone.map { ($0.value, now) })
-        .filter { group.finishers[$0.0.program] == nil }.suffix(Self.exitLimit)
+        .filter { group.finishers[$0.0.program] == nil }
+      tally.forget(group.plannedExits)
+      tally.exits.removeFirst(max(0, tally.exits.count - Self.exitLimit))
       let selected: Int = group.instances.count(where: \.isSelected)
       tally.canaries = max(tally.canaries, selected)
       tally.share = max(tally.share, Double(selected) / Double(max(1, group.instances.count)))
@@ -101,14 +126,13 @@ struct ExitTally: Sendable {
     guard let tally: Tally = tallies[counts.prefix], !tally.exits.isEmpty else { return }
     counts.exits = tally.exited(canaries: true).count
     counts.otherExits = tally.exited(canaries: false).count
-    counts.excusedExits = min(tally.starts, tally.exited(canaries: true).count { !$0.isNew })
+    counts.excusedExits = tally.excused
   }
 
   private static func hasExcess(_ tally: Tally) -> Bool {
     let exited: [Process] = tally.exited(canaries: true)
     let others: Int = tally.exited(canaries: false).count
-    // A deployment replaces each old process once, and may well begin with the canaries.
-    let suspicious: Int = exited.count - min(tally.starts, exited.count { !$0.isNew })
+    let suspicious: Int = exited.count - tally.excused
     guard suspicious >= minimumExits, suspicious > others,
       2 * suspicious > min(tally.canaries, exitLimit)
     else { return false }

@@ -11,18 +11,21 @@ struct FleetReading {
   private(set) var rosters: [[UInt8]: Roster] = [:]
   /// The crashed canaries whose library could not see why they exited.
   private(set) var unexplained: Set<String> = []
+  /// See `ConsumerRecord.plannedExits`.
+  private(set) var plannedExits: [[UInt8]: Set<Int64>] = [:]
   let visitors: Visitors
 
   init(of items: [StoredItem], during rollout: RolloutRecord, source: String) {
     var processes: [[UInt8]: [(id: Int64, record: ConsumerRecord)]] = [:]
     for item in items {
-      let found: [(id: Int64, record: ConsumerRecord)] = ConsumerRecord.identified(
-        key: item.key, value: item.value, lease: item.lease)
+      let stored = ConsumerRecord.stored(key: item.key, value: item.value, lease: item.lease)
+      let found: [(id: Int64, record: ConsumerRecord)] = stored?.identified(lease: item.lease) ?? []
       // The consumers of one key have the same prefix.
       guard let prefix: [UInt8] = found.first.map({ Array($0.record.prefix.utf8) }) else {
         continue
       }
       processes[prefix, default: []] += found.lazy.filter { $0.record.hasEnded != true }
+      plannedExits[prefix, default: []].formUnion(stored?.plannedExits ?? [])
     }
     let records = processes.values.joined().lazy.map(\.record)
     let all: [Roster] = Roster.all(
