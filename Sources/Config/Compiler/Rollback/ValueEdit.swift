@@ -55,6 +55,12 @@ package struct ValueEdit {
     zip(statuses(in: current), statuses(in: desired)).contains { $0 == .present && $1 != .present }
   }
 
+  /// Returns true if another edit of the same key changes a part that this one changes, or may do so.
+  package func overlaps(_ other: ValueEdit) -> Bool {
+    let after: [Status] = statuses(in: other.new)
+    return statuses(in: other.old) != after || after.contains(.conflicting)
+  }
+
   /// Returns a value without this edit. If the two conflict, the value stays as it is.
   func undone(in value: ValuePart?) -> ValuePart? {
     value == new ? old : ValuePart.merge(base: new, ours: value, theirs: old, by: .lines) ?? value

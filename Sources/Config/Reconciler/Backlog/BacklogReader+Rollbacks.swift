@@ -10,7 +10,7 @@ extension BacklogReader {
     let judge: CommitJudge = CommitJudge(inputs: inputs, live: history)
     let latest: CommitID? = waiting.last { baseline.rejections[$0] == nil }
     var commits: [WaitingCommit] = []
-    for id in waiting {
+    for (index, id) in zip(waiting.indices, waiting) {
       let (facts, claim) = try await claim(of: id, after: files.commit)
       var commit = WaitingCommit(facts: facts)
       if let claim, !files.reverts.contains(id), baseline.rejections[id] == nil,
@@ -21,7 +21,8 @@ extension BacklogReader {
           commit.denial = revert.verdict.compilation.diagnostics
         }
         if revert.keys != nil, isRecent(revert, under: baseline.staging, in: history),
-          try await !revert.isTakenBack(in: judge.knownKeys(of: latest ?? id) ?? .empty)
+          try await !revert.isTakenBack(in: judge.knownKeys(of: latest ?? id) ?? .empty),
+          try await !isOverwritten(revert, by: waiting[(index + 1)...], on: files, under: baseline)
         {
           commit.rollback = revert
         }
@@ -66,6 +67,41 @@ extension BacklogReader {
     return revert
   }
 
+  /// Returns true if a later commit changes the same part of a value, and has gone first or will replace the revert.
+  private func isOverwritten(
+    _ revert: IsolatedRevert, by later: ArraySlice<CommitID>, on files: LiveFiles,
+    under baseline: Baseline
+  ) async throws -> Bool {
+    if files.reverts.contains(where: later.contains),
+      let live: PublishedState = try await state(of: files)
+    {
+      for first in try await liveRollbacks(of: files, giving: live)
+      where first.rollback.commit.map(later.contains) == true {
+        if revert.overlaps(first.changes ?? []) { return true }
+      }
+    }
+    guard baseline.skipsOverwritten, !later.isEmpty,
+      var previous: KeySpace = try await keys(of: revert.claim.facts.commit) ?? revert.keys
+    else { return false }
+    for commit in later {
+      guard let current: KeySpace = try await keys(of: commit) else { continue }
+      if baseline.rejections[commit] == nil,
+        revert.overlaps(KeySpaceDiff(from: previous, to: current).changes)
+      {
+        return true
+      }
+      previous = current
+    }
+    return false
+  }
+
+  /// Returns nil if a commit does not compile or can't be read. Neither may hold up a rollback.
+  private func keys(of commit: CommitID) async throws -> KeySpace? {
+    let state: PublishedState? = try? await state(of: LiveFiles(commit))
+    try Task.checkCancellation()
+    return state?.keys
+  }
+
   private func joinsRevert(_ merge: CommitFacts, withOneOf rejections: [CommitID: RejectionRecord])
     async throws -> Bool
   {
@@ -78,13 +114,11 @@ extension BacklogReader {
     .contains { rejections[$0] != nil }
   }
 
-  /// A rollback of staged keys must be within their `revertWindow`, as far as the records tell. Taking one back
-  /// only returns to the values of the source's head.
+  /// A rollback of staged keys must be within their `revertWindow`, as far as the records tell.
   private func isRecent(
     _ revert: IsolatedRevert, under settings: RolloutSettings?, in history: LiveHistory
   ) -> Bool {
-    guard let settings, history.timeline != nil, !revert.undoing.undoesRollback,
-      !revert.stagedFolders(under: settings).isEmpty
+    guard let settings, history.timeline != nil, !revert.stagedFolders(under: settings).isEmpty
     else { return true }
     return revert.undoing.isWithinWindow(of: settings, now: inputs.clock.now())
   }

@@ -11,7 +11,7 @@ struct IsolatedRevert {
   let verdict: CommitJudge.Verdict
 
   /// The resulting keys; nil if the revert may never go first.
-  var keys: KeySpace? { undoing.mayGoFirst(on: files) ? verdict.compilation.keySpace : nil }
+  var keys: KeySpace? { undoing.undoesRollback ? nil : verdict.compilation.keySpace }
 }
 
 extension CommitJudge {
@@ -66,6 +66,7 @@ extension CommitJudge {
       history.authorship = try await MergeAuthors(source: source, cache: cache).authorship(
         of: pending, since: claim.parent, signatures: checked?.verdicts)
     }
+    history.add(approvers: inputs.options.presumedApprovers)
     history.restoresLiveValues = true
     history.isConfirmedRevert = !undoing.undoesRollback
     func judge(_ change: LiveFiles.Rollback, giving tree: SourceTree) throws -> IsolatedRevert {
@@ -100,6 +101,14 @@ extension IsolatedRevert {
   func isTakenBack(in keys: KeySpace) -> Bool {
     changes.contains {
       keys[$0.key] != nil && ValueEdit($0).statuses(in: keys.part(at: $0.key)).contains(.undone)
+    }
+  }
+
+  /// Returns true if some other changes edit a field, item or line that the revert edits too.
+  func overlaps(_ others: [KeySpaceDiff.Change]) -> Bool {
+    let byKey: [ConfigPath: KeySpaceDiff.Change] = Dictionary(others.map { ($0.key, $0) }) { $1 }
+    return changes.contains { own in
+      byKey[own.key].map { ValueEdit(own).overlaps(ValueEdit($0)) } == true
     }
   }
 }

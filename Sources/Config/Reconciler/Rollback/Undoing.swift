@@ -23,13 +23,6 @@ package struct Undoing: Sendable {
   /// The value of `CommitRecord.undoes`.
   var recorded: [Int64] { undoesRollback ? [] : states.map(\.revision) }
 
-  /// Returns true if the change may pass other commits. Undoing a rollback may only while that one is ahead of the
-  /// branch, where a mistake would otherwise stay live as long as the commits that it has passed wait.
-  func mayGoFirst(on live: LiveFiles) -> Bool {
-    !undoesRollback
-      || steps.allSatisfy { $0.from.commit == live.commit && $0.from.rollbacks.last?.commit != nil }
-  }
-
   fileprivate mutating func add(_ change: LiveHistory.Change) {
     reachesGap = change.assumedParent != nil
     steps.append((change.files, change.earlierFiles))

@@ -3,10 +3,28 @@ extension CommitFacts {
   /// `hasRevertTitle` counts only if it names the commit that is undone.
   package var claimsRevert: Bool { hasRevertTitle || !claimedReverts.isEmpty }
 
-  /// True if the title has the word "revert", or is one that `rollback --to` writes.
-  package var hasRevertTitle: Bool {
-    title.lowercased().split { !$0.isLetter }.contains("revert")
-      || title.contains("Roll back to \"")
+  package var hasRevertTitle: Bool { Self.isRevertTitle(title) }
+
+  /// Returns true if a title starts with the word "revert", or as `rollback --to` writes it.
+  ///
+  /// Leading tags are ignored: those in brackets, with a digit or with a final colon, as in `[prod] INC-42 db: Revert`.
+  package static func isRevertTitle(_ title: String) -> Bool {
+    var rest: Substring = title[...]
+    while true {
+      rest = rest.drop(while: \.isWhitespace)
+      if rest.prefixMatch(of: /[\[(]?(?i:revert)(?![\w-])|Roll back to "/) != nil { return true }
+      guard let tag: Substring = leadingTag(of: rest) else { return false }
+      rest = rest[tag.endIndex...]
+    }
+  }
+
+  /// Returns nil if a text starts with an ordinary word. A dash or an emoji is no word.
+  private static func leadingTag(of text: Substring) -> Substring? {
+    if let bracketed = text.prefixMatch(of: /\[[^\]]*\]|\([^)]*\)/) { return bracketed.output }
+    let word: Substring = text.prefix { !$0.isWhitespace }
+    let isTag: Bool =
+      word.hasSuffix(":") || word.contains(where: \.isNumber) || !word.contains(where: \.isLetter)
+    return isTag && !word.isEmpty ? word : nil
   }
 
   /// The commits that the message claims to revert.
