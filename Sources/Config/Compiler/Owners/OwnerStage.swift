@@ -94,11 +94,12 @@ struct OwnerStage {
     attribution.authorship = authorship
   }
 
-  /// Reports the changes of `owners`, `onCall` and access.yaml that their authors may not make.
+  /// Reports the changes of `owners`, `onCall`, `bots` and access.yaml that their authors may not make.
   mutating func checkRules() {
     guard !owners.isEmpty else { return }
     checkOwners()
-    checkOnCall()
+    checkGroup(\.onCall, named: "onCall")
+    checkGroup(\.bots, named: "bots")
     checkAccess()
     checkDelegation()
   }
@@ -124,18 +125,19 @@ struct OwnerStage {
     }
   }
 
-  /// The on-call group may roll back any key, so changing it takes an owner of every outermost prefix.
-  private mutating func checkOnCall() {
-    guard let last, last.settings.onCall != settings.onCall else { return }
+  /// A group's exemption holds for all keys, so changing the group takes an owner of every outermost prefix.
+  private mutating func checkGroup(_ group: KeyPath<Settings, Set<MailAddress>>, named name: String)
+  {
+    guard let last, last.settings[keyPath: group] != settings[keyPath: group] else { return }
     let authors: [Contributor] = attribution.contributors(to: Settings.fileName) { _, earlier in
-      earlier.onCall == settings.onCall
+      earlier[keyPath: group] == settings[keyPath: group]
     }
     for (prefix, entry) in owners.entries where prefix.parent.flatMap(owners.owners) == nil {
       report(
         authors.filter { !$0.isAmong(entry) }, entry, at: SourceSpan(file: Settings.fileName),
         key: prefix
       ) {
-        "'onCall' is changed by \($0), who does not own '\(entry.prefix)'"
+        "'\(name)' is changed by \($0), who does not own '\(entry.prefix)'"
       }
     }
   }

@@ -3,6 +3,13 @@ package import ConfigModel
 extension Settings {
   package var hasOwners: Bool { !owners.isEmpty }
 
+  /// The addresses of all owners, sorted.
+  package var allOwners: [String] {
+    Set(owners.entries.flatMap(\.owners.people)).sorted().map(\.text)
+  }
+
+  package func isBot(_ address: String) -> Bool { bots.contains(MailAddress(address)) }
+
   /// Returns the addresses that own every one of the keys, sorted. Keys without owners are ignored.
   package func commonOwners(of keys: [ConfigPath]) -> [String] {
     let groups: [Set<MailAddress>] = keys.compactMap { owners.owners(of: $0)?.people }

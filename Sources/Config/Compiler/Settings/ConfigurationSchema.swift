@@ -181,6 +181,10 @@ public enum ConfigurationSchema {
           "description": "The email addresses of people who may restore previously live values of keys that they don't own.",
           "type": "array", "items": {"type": "string", "pattern": "^[^@]+@[^@]+$"}
         },
+        "bots": {
+          "description": "The email addresses of bots. Their pull requests pass the checks on the condition that an owner merges them with a merge commit.",
+          "type": "array", "items": {"type": "string", "pattern": "^[^@]+@[^@]+$"}
+        },
         "rollbacks": {
           "description": "With 'exempt', a commit that only restores previously live values is not stopped by prune or by policies that compare with previous. With 'always', a revert also passes freezes, protect and a broken branch.",
           "enum": ["checked", "exempt", "always"], "default": "checked"

@@ -85,6 +85,8 @@ public struct Settings: Sendable {
   var owners = OwnerTable()
   /// The people who may restore previously live values of keys that they don't own.
   var onCall: Set<MailAddress> = []
+  /// The authors whose pull requests pass the checks on the condition that an owner merges them.
+  var bots: Set<MailAddress> = []
   var prune: PruneLimits?
   var protected: [ProtectedKeys] = []
   /// True if each commit must be signed by a signer whom the reconciler trusts.
@@ -124,6 +126,7 @@ struct SettingsReader {
     "apiVersion", "name", "root", "prefix", "encode", "files", "layers", "limits",
     "policies", "owners", "prune", "protect", "signatures", "freeze", "rollbacks", "nulls", "types",
     "allowCiphertext", "rollout", "onCall", "compose", "delegate", "overwritten", "schemas",
+    "bots",
   ]
 
   var settings = Settings()
@@ -199,7 +202,8 @@ struct SettingsReader {
     case "protect": readProtect(value)
     case "signatures": readSignatures(value)
     case "freeze": readFreeze(value)
-    case "onCall": readOnCall(value)
+    case "onCall": settings.onCall = addresses(in: value, of: "onCall")
+    case "bots": settings.bots = addresses(in: value, of: "bots")
     case "rollbacks": readRollbacks(value)
     case "overwritten": readOverwritten(value)
     case "rollout":

@@ -103,16 +103,23 @@ extension SettingsReader {
     settings.enforcesSchemas = name == "enforce"
   }
 
-  mutating func readOnCall(_ value: ConfigValue) {
-    let message: String = "onCall must be a list of email addresses, such as [alice@example.com]"
-    guard case .sequence(let items) = value.content else { return invalid(value.span, message) }
+  /// Reads a setting that lists email addresses.
+  mutating func addresses(in value: ConfigValue, of setting: String) -> Set<MailAddress> {
+    let message: String =
+      "\(setting) must be a list of email addresses, such as [alice@example.com]"
+    guard case .sequence(let items) = value.content else {
+      invalid(value.span, message)
+      return []
+    }
+    var found: Set<MailAddress> = []
     for item in items {
       if case .string(let address) = item.content, SettingsReader.isAddress(address) {
-        settings.onCall.insert(MailAddress(address))
+        found.insert(MailAddress(address))
       } else {
         invalid(item.span, message)
       }
     }
+    return found
   }
 
   /// Reads `owners`: for each prefix of keys the addresses of the authors who may change them.

@@ -59,6 +59,7 @@ struct CommitJudge {
         afterPublished: head != nil && head == base, carrying: carried, earlier)
       if checked?.signer == nil { history.authors = facts.addresses(given: nil) }
       history.authorship = authorship
+      history.add(approvers: inputs.options.presumedApprovers)
       if isFirstSync { history.allowsPlaintext = true }
       history.mayLoseLayers = isFirstSync
       return try await live.compile(tree, after: history, claimedBy: revert, in: files)
