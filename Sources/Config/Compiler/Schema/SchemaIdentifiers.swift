@@ -52,6 +52,9 @@ struct SchemaIdentifiers: Hashable, Sendable {
     return found.identifier.map { Array($0.utf8) }
   }
 
+  /// The files that have any `$id`, in no particular order.
+  var allPaths: some Sequence<String> { files.values.joined() }
+
   /// Returns the files with an `$id`, sorted by path.
   func paths(of uri: String) -> [String] {
     files[Array(SchemaIdentifiers.plain(uri).utf8)] ?? []
