@@ -1,5 +1,6 @@
 import Compiler
 import GitSource
+import Reconciler
 import RecordModel
 import TestSupport
 import Testing
@@ -40,7 +41,7 @@ struct MergeCheckTests {
       clone: clone, context: "c", signers: TrustedSigners(), requiresSignatures: false,
       cache: CompileCache())
     let status: CommitStatus = try await check.status(
-      of: clone.repository.resolve("topic"), into: tip, live: CommitID(live).map { LiveFiles($0) })
+      of: clone.repository.resolve("topic"), into: tip, given: SourceFacts(live: CommitID(live)))
     return "\(status.state): \(status.description)"
   }
 
@@ -64,7 +65,7 @@ struct MergeCheckTests {
     #expect(try await status(live: live) == "success: valid if merged")
     try git.run("checkout", "-q", "main")
     try git.commit(["a.yaml": "x: [\n"], "Break")
-    #expect(try await status(live: live).hasPrefix("failure: a.yaml:"))
+    #expect(try await status(live: live).contains(/^failure: blocked by .*: a.yaml:/))
     try git.commit(["a.yaml": "x: 1\n", "b.yaml": "y: 2\n"], "Conflict")
     #expect(try await status(live: live) == "failure: conflicts with the base branch")
   }
@@ -148,7 +149,7 @@ struct MergeCheckTests {
     try setAuthor("console@configsync.invalid")
     #expect(
       try await status(live: live)
-        == "success: valid if merged by an owner")
+        == "success: valid if an owner merges it with a merge commit")
   }
 
   @Test func aMissingSignatureIsAConditionButHidesNoError() async throws {

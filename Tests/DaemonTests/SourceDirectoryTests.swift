@@ -147,7 +147,7 @@ struct SourceDirectoryTests {
       let tip: CommitID = try await clone.fetch(following: "main").tip
       let status: CommitStatus = try await check.status(
         of: clone.repository.resolve("topic"), into: tip,
-        live: CommitID(first).map { LiveFiles($0) })
+        given: SourceFacts(live: CommitID(first)))
       return "\(status.state): \(status.description)"
     }
     try git.run("checkout", "-q", "-b", "topic")

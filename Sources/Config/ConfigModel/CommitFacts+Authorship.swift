@@ -29,6 +29,11 @@ extension CommitFacts {
     return String(line)
   }
 
+  /// The commit and its author, for messages.
+  package var shortDescription: String {
+    "\(commit.short) by \(oneLine(changeAuthor.name, bytes: 50))"
+  }
+
   /// The consents that the title gives, such as `[allow-prune]`. Unlike trailers, it survives every squash.
   package var consentsInTitle: [Trailer] {
     // A revert quotes another commit's title.

@@ -23,6 +23,8 @@ public struct FollowedSource: Sendable {
   package var rollout: RolloutOptions = RolloutOptions()
   /// Gets each event after it is logged.
   package var observer: (@Sendable (SourceEvent) -> Void)?
+  /// See `RegistrationRecord.checkout`.
+  package var checkout: String?
 
   /// - Parameters:
   ///   - stallTimeout: time without progress after which the reconciler counts as stalled; nil for
@@ -55,7 +57,7 @@ public struct FollowedSource: Sendable {
       let client: ConfigClient = process.client
       async let _: Void = PresencePublisher(
         presence, of: process, repository: repository, interval: interval,
-        hasOwnRollout: rollout.settings != nil
+        hasOwnRollout: rollout.settings != nil, checkout: checkout
       ).run()
       // A standby reconciler reads no secrets, but needs a valid token when it takes over.
       async let _: Void = keepVaultTokenValid()

@@ -85,6 +85,8 @@ public struct StateRecord: Hashable, Sendable, Codable {
   public var keys: [CorrectionRecord.Key]?
   public var keyCount: Int?
   public static let namedKeys = 5
+  /// For `frozen` and an emergency hold: a problem of the branch that waiting won't solve, for people.
+  package var obstacle: String?
 
   public init(_ kind: Kind, _ message: String, since: String) {
     self.kind = kind

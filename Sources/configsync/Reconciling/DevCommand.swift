@@ -175,6 +175,7 @@ struct DevCommand: AsyncParsableCommand {
       secrets: secrets, interval: interval.duration, logger: logger
     ) { source }
     followed.observer = log.note(_:)
+    followed.checkout = branch ?? "HEAD"
     followed.rollout = try arguments.rollout.options(of: arguments.name)
     return try ReconcilerDaemon(file, [followed], logger: logger)
   }

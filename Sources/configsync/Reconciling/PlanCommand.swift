@@ -63,15 +63,16 @@ struct PlanCommand: AsyncParsableCommand {
 
   func run() async throws {
     var command: PlanCommand = self
+    var facts: SourceFacts?
     // A saved plan must be for the source and the commits that 'apply' takes with the same flags.
     if out == nil, let local = try? GitRepository(repository.repo) {
       command.repository.givenPath =
         repository.givenPath ?? local.nearestSource(to: repository.repo)
       if base == nil, !arguments.acceptRewrite {
-        try await command.resolveSource()
+        facts = try await command.resolveSource()
       }
     }
-    try await command.printPlan()
+    try await command.printPlan(given: facts)
   }
 
   /// Returns the source of the flags or of configsync.yaml, or else the clone's only source with a filter.
@@ -99,16 +100,20 @@ struct PlanCommand: AsyncParsableCommand {
   }
 
   /// Finds the source in the store, and the branch to merge into if the commits are on another one.
-  private mutating func resolveSource() async throws {
+  ///
+  /// - Returns: the store's knowledge of the source if the plan is that of a merge; otherwise nil.
+  private mutating func resolveSource() async throws -> SourceFacts? {
     let local = try GitRepository(repository.repo, directory: repository.path)
     let rev: String = try await local.gitName(of: rev, in: cluster) ?? rev
     var opened = GitConfigSource(local, branch: rev)
     opened.presumesDefaultBranch = true
     guard let tip: CommitID = try? local.resolve(rev),
       let status: SourceStatus = try await recordedSource(of: opened)
-    else { return }
+    else { return nil }
     base = try branchToMergeInto(tip, of: opened, after: status.headRecord)
     if status.scope != .whole { adopt(status) }
+    guard base != nil else { return nil }
+    return try await cluster.withClient { try await SourceFacts(of: status, in: $0.records()) }
   }
 
   /// Returns the source's branch if the commits are on another one.
@@ -143,11 +148,12 @@ struct PlanCommand: AsyncParsableCommand {
     return branch
   }
 
-  private func printPlan() async throws {
+  private func printPlan(given facts: SourceFacts?) async throws {
     let shared: CompileCache = try self.cache.makeCache(for: .review)
-    let (plan, source, merge, only) = try await make(cache: shared)
+    let (plan, source, merge, verdict, only) = try await make(given: facts, cache: shared)
     let cache: CompileCache = shared.publishing(only: only)
-    let warnings = try await PlanWarnings(of: plan, in: source, merge: merge, cache: cache)
+    let warnings = try await PlanWarnings(
+      of: plan, in: source, merge: merge, verdict: verdict, cache: cache)
     if let problem = plan.secretProblem {
       printError("configsync: note: \(printableLine(problem))")
     }
@@ -166,7 +172,11 @@ struct PlanCommand: AsyncParsableCommand {
     switch output {
     case .text: show(plan)
     case .json: try printJSON(PrintedPlan(plan, warnings: warnings.added))
-    case .markdown: showMarkdown(plan, places: await places(of: plan, in: source, cache: cache))
+    case .markdown where verdict?.isUnrelated == true && plan.changes.isEmpty:
+      print(PlanComment.unrelated(source: plan.source))
+    case .markdown:
+      showMarkdown(
+        plan, blocker: verdict?.blocker, places: await places(of: plan, in: source, cache: cache))
     }
     warnings.print(as: output)
     noteUncommittedChanges()
@@ -185,8 +195,8 @@ struct PlanCommand: AsyncParsableCommand {
     )
   }
 
-  private func make(cache: CompileCache) async throws -> (
-    ReconcilePlan, GitConfigSource, PredictedMerge?, KeyFilter
+  private func make(given facts: SourceFacts?, cache: CompileCache) async throws -> (
+    ReconcilePlan, GitConfigSource, PredictedMerge?, MergeVerdict?, KeyFilter
   ) {
     // A URL has no local repository.
     let local: GitRepository? = try? GitRepository(repository.repo, directory: repository.path)
@@ -211,7 +221,7 @@ struct PlanCommand: AsyncParsableCommand {
         }
         return (plan, try await client.records().headRecord(of: plan.source)?.scope)
       }
-      return (plan, source, nil, (options.scope ?? scope)?.only ?? .all)
+      return (plan, source, nil, nil, (options.scope ?? scope)?.only ?? .all)
     }
     let only: KeyFilter = options.scope?.only ?? .all
     do {
@@ -220,9 +230,10 @@ struct PlanCommand: AsyncParsableCommand {
         merge = try await PredictedMerge(
           of: rev, into: base, in: local, trusting: trust.signers,
           pullRequest: PullRequestFacts(environment: ProcessInfo.processInfo.environment),
-          cache: cache.publishing(only: only))
+          given: facts, cache: cache.publishing(only: only))
       }
-      if let note: String = merge?.note { printError("configsync: note: \(note)") }
+      let verdict: MergeVerdict? = try await merge?.verdict()
+      merge?.printNotes(beside: verdict)
       let plan: ReconcilePlan = try await source.withLatestCommits { [merge] in
         try await ProgressLine.counting(cache) {
           var reconciler = SourceReconciler(
@@ -232,10 +243,10 @@ struct PlanCommand: AsyncParsableCommand {
           guard let merge else {
             return try await reconciler.plan(options, after: LiveFiles(source.resolve(base)))
           }
-          return try await reconciler.plan(options, after: merge.live, mergingInto: merge.base)
+          return try await merge.plan(by: reconciler, options, following: verdict)
         }
       }
-      return (plan, source, merge, only)
+      return (plan, source, merge, verdict, only)
     } catch let error as ReconcileError {
       throw CommandFailure(error.isRefusal ? .no : .unknown, "\(error)")
     } catch let error as GitError {
@@ -292,21 +303,33 @@ struct PlanCommand: AsyncParsableCommand {
       "\(finding.file):\(finding.line):\(finding.column): \(finding.message) [\(finding.code)]")
   }
 
-  private func showMarkdown(_ plan: ReconcilePlan, places: [String: String]) {
+  private func showMarkdown(_ plan: ReconcilePlan, blocker: CommitFacts?, places: [String: String])
+  {
     let refused = plan.commits.filter { !$0.findings.isEmpty }
-    print("### Plan for `\(plan.source)`\n")
+    print(PlanComment.heading(source: plan.source) + "\n")
     if let waiting = plan.waiting {
       print("⏸ on hold: \(ChangeTable.code(printableLine(waiting)))\n")
     }
+    if let blocker, !refused.isEmpty {
+      print(
+        "⛔ The base is blocked by \(ChangeTable.code(printableLine(blocker.shortDescription))).\n")
+    }
     for commit in refused {
       print("❌ \(ChangeTable.code(commit.facts.commit.short)) would be refused:\n")
-      for finding in commit.findings { print("- \(ChangeTable.code(Self.line(finding)))") }
+      for finding in commit.findings {
+        print("- \(ChangeTable.code(Self.line(finding)))")
+        if let hint: String = finding.hint {
+          print("  - hint: \(ChangeTable.code(printableLine(hint)))")
+        }
+      }
       print()
     }
     for rollout in plan.rollouts ?? [] { PrintedRollout(rollout).printMarkdown() }
     if let keys = plan.unstaged {
       print("Not staged: \(ChangeTable.code(printableLine(shortList(of: keys))))\n")
     }
+    // A refused commit changes no keys, although it is meant to.
+    guard refused.isEmpty || !plan.changes.isEmpty || plan.access != nil else { return }
     table(plan, places: places).printMarkdown()
   }
 }

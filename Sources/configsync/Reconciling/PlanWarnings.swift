@@ -12,12 +12,15 @@ struct PlanWarnings {
   /// The warnings about the files that the change adds.
   private(set) var added: [Diagnostic] = []
   private var mergeMethods: [Diagnostic] = []
+  private var surprises: [String] = []
 
   init(
-    of plan: ReconcilePlan, in source: GitConfigSource, merge: PredictedMerge?, cache: CompileCache
+    of plan: ReconcilePlan, in source: GitConfigSource, merge: PredictedMerge?,
+    verdict: MergeVerdict?, cache: CompileCache
   ) async throws {
     guard let last: ReconcilePlan.Commit = plan.commits.last, last.findings.isEmpty else { return }
-    mergeMethods = try await merge?.warnings() ?? []
+    mergeMethods = verdict?.diagnostics ?? []
+    surprises = (verdict?.surprises ?? []).map { "the merge " + $0 }
     let tree: SourceTree = try await source.tree(of: last.facts.commit)
     var live: SourceTree?
     if let head: CommitID = plan.head, try await source.holds(head) {
@@ -39,9 +42,11 @@ struct PlanWarnings {
     if added.count > lines.count {
       lines.append("\(added.count - lines.count) more; 'configsync validate' lists all")
     }
-    let methods: [String] = mergeMethods.map {
-      printableLine($0.message + ($0.hint.map { "; " + $0 } ?? ""))
-    }
+    let methods: [String] =
+      surprises.map { printableLine($0) }
+      + mergeMethods.map {
+        printableLine($0.message + ($0.hint.map { "; " + $0 } ?? ""))
+      }
     if format == .markdown {
       if !lines.isEmpty {
         Swift.print("\n⚠️ This change adds \(added.count) warning\(added.count == 1 ? "" : "s"):\n")

@@ -51,11 +51,7 @@ struct SyncCommand: AsyncParsableCommand {
 }
 
 extension SourceStatus {
-  /// The problems that `status` shows for the source, with their fixes; nil if it has none.
-  var obstacles: String? {
-    let found: [HealthProblem] = problems(now: Int64(Date().timeIntervalSince1970))
-    return found.isEmpty ? nil : found.map { "\($0.text) (fix: \($0.fix))" }.joined(separator: "; ")
-  }
+  var obstacles: String? { obstacles(now: Int64(Date().timeIntervalSince1970)) }
 }
 
 extension ConfigClient {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import GitSource
+import Operations
 
 struct CommentCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -9,7 +10,8 @@ struct CommentCommand: AsyncParsableCommand {
     discussion: """
       The pull request is detected from GitHub Actions, Gitea Actions or GitLab CI environment \
       variables. Set CONFIGSYNC_FORGE_TOKEN to a token with permission to comment on it. Only \
-      comments by that token's account are updated.
+      comments by that token's account are updated. The plan of a change that doesn't concern the source \
+      only updates an existing comment.
 
       Example:
         configsync plan --base HEAD^1 -o markdown > plan.md
@@ -44,9 +46,13 @@ struct CommentCommand: AsyncParsableCommand {
     let sender = try RequestSender(authorities: variables["CI_SERVER_TLS_CA_FILE"])
     do {
       let (address, number) = try pullRequest(variables)
-      let isReplaced = try await ForgeClient(address, token: token, by: sender)
-        .comment(text, topic: topic, on: number, in: runner(variables))
-      print("\(isReplaced ? "updated" : "added") the comment on \(address.repository) #\(number)")
+      let outcome: ForgeClient.CommentOutcome = try await ForgeClient(
+        address, token: token, by: sender
+      )
+      .comment(
+        text, topic: topic, on: number, in: runner(variables),
+        ifMissing: PlanComment.isUnrelated(text) ? .omitted : .added)
+      print("\(outcome) the comment on \(address.repository) #\(number)")
     } catch {
       throw CommandFailure(.unknown, "can't comment: \(error)")
     }
@@ -64,7 +70,7 @@ struct CommentCommand: AsyncParsableCommand {
       let number = Int(match.1), let api = variables["GITHUB_API_URL"],
       let name = variables["GITHUB_REPOSITORY"]
     {
-      let isGitea: Bool = variables["GITEA_ACTIONS"] != nil || api.hasSuffix("/api/v1")
+      let isGitea: Bool = PullRequestFacts.isGitea(variables)
       var address = try StatusAddress(isGitea ? .gitea : .github, api: api, repository: name)
       address.settings = "GITHUB_API_URL and GITHUB_REPOSITORY"
       return (address, number)

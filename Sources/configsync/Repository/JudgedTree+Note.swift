@@ -1,4 +1,6 @@
+import Compiler
 import Daemon
+import RecordModel
 
 extension JudgedTree {
   /// Prints a note if the checks that need the parent commit were skipped.
@@ -7,5 +9,17 @@ extension JudgedTree {
     printError(
       "configsync: note: the parent commit is not in this clone, so owners, policies and "
         + "protected keys were not checked against it (fetch it with 'git fetch --deepen 1')")
+  }
+}
+
+extension PredictedMerge {
+  /// Prints what the prediction assumes, and which commit is in its way.
+  func printNotes(beside verdict: MergeVerdict?) {
+    guard verdict?.isUnrelated != true else { return }
+    let blocked: String? = verdict?.blocker.map { "the base is blocked by \($0.shortDescription)" }
+    let assumed: [String] = (verdict?.assumptions ?? []).map { "this assumes that " + $0 }
+    for text in [note, blocked, missingFacts].compactMap(\.self) + assumed {
+      printError("configsync: note: " + printableLine(text))
+    }
   }
 }

@@ -47,12 +47,18 @@ enum PipelineTemplates {
               sha256: ${{ vars.CONFIGSYNC_SHA256 }}
     """
 
+  /// The title can give consent or claim a revert, so editing it reruns the job.
+  private static let pullRequestEvents: String =
+    "pull_request: {types: [opened, synchronize, reopened, edited]}"
+
   static let gitHubWorkflow: String = #"""
     # Validates each pull request and shows what it would change. Needs no access to the cluster.
     # Set the binary's URL and checksum in .ci/configsync.pin.
     # Don't use pull_request_target: it would give forks a token with write access.
     name: configsync
-    on: [pull_request, merge_group]
+    on:
+      \#(pullRequestEvents)
+      merge_group:
     permissions: {actions: read, contents: read, pull-requests: write, security-events: write}
     concurrency: {group: "configsync-${{ github.ref }}", cancel-in-progress: true}
     jobs:
@@ -95,7 +101,8 @@ enum PipelineTemplates {
     # Set the binary's URL and checksum in .ci/configsync.pin.
     # Gitea reads only the first of .forgejo/workflows, .gitea/workflows and .github/workflows that exists.
     name: configsync
-    on: [pull_request]
+    on:
+      \#(pullRequestEvents)
     jobs:
       configsync:
         runs-on: ubuntu-latest

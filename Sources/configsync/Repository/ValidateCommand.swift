@@ -78,7 +78,7 @@ struct ValidateCommand: AsyncParsableCommand {
         pullRequest: PullRequestFacts(environment: ProcessInfo.processInfo.environment), cache)
     }
     judged.noteMissingParent()
-    if let note: String = judged.merge?.note { printError("configsync: note: \(note)") }
+    judged.merge?.printNotes(beside: judged.verdict)
     let review = TreeReview(
       of: judged.tree, judged.compilation.settings, judged.compilation.keySpace)
     let compilation: Compilation = try await reviewed(judged, by: review, cache: cache)
@@ -92,12 +92,12 @@ struct ValidateCommand: AsyncParsableCommand {
     case .junit: print(JUnitReport.render(qualified.diagnostics), terminator: "")
     case .github:
       print(GitHubReport.render(qualified.diagnostics), terminator: "")
-      print(summary(of: compilation, review))
+      print(summary(of: compilation, review, judged.verdict))
     case .text:
       print(
         render(compilation, of: judged.tree, in: repository.directory, color.style()),
         terminator: "")
-      print(summary(of: compilation, review))
+      print(summary(of: compilation, review, judged.verdict))
       if compilation.fileCount == 0, !compilation.diagnostics.hasErrors,
         judged.tree.file(at: Settings.fileName) == nil
       {
@@ -123,6 +123,11 @@ struct ValidateCommand: AsyncParsableCommand {
     async throws -> Compilation
   {
     var reviewed: Compilation = judged.compilation
+    // The warnings about a broken base are not for this change to fix.
+    if judged.verdict?.isUnrelated == true, reviewed.keySpace == nil {
+      reviewed.diagnostics.removeAll { $0.severity != .error }
+      return reviewed
+    }
     reviewed.diagnostics = reviewed.diagnostics(reviewing: judged.tree, by: review, cache: cache)
     var failing: [Diagnostic] =
       strict ? reviewed.diagnostics.filter { $0.severity == .warning } : []
@@ -140,14 +145,22 @@ struct ValidateCommand: AsyncParsableCommand {
     return reviewed
   }
 
-  private func summary(of compilation: Compilation, _ review: TreeReview) -> String {
+  private func summary(of compilation: Compilation, _ review: TreeReview, _ verdict: MergeVerdict?)
+    -> String
+  {
     let errors = compilation.diagnostics.count { $0.severity == .error }
     let warnings = compilation.diagnostics.count { $0.severity == .warning }
     let more = warnings > 0 ? ", \(warnings) warning\(warnings == 1 ? "" : "s")" : ""
+    if errors == 0, compilation.keySpace == nil, verdict?.isUnrelated == true {
+      return
+        "not affected: the base has errors, but the change touches none of this source's inputs"
+    }
     if errors == 0 {
+      let condition: String =
+        verdict?.presumedApprovers.isEmpty == false ? " " + MergeVerdict.ownerCondition : ""
       let files = "\(compilation.fileCount) file\(compilation.fileCount == 1 ? "" : "s")"
       let keys = compilation.keySpace?.count ?? 0
-      return "valid: \(files), \(keys) key\(keys == 1 ? "" : "s")\(more)"
+      return "valid\(condition): \(files), \(keys) key\(keys == 1 ? "" : "s")\(more)"
         + unpublished(review)
     }
     return "invalid: \(errors) error\(errors == 1 ? "" : "s")\(more)"

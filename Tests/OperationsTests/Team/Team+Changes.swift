@@ -90,10 +90,11 @@ extension Team {
     let merge = try await PredictedMerge(
       of: "topic", into: "main", in: repository(), trusting: TrustedSigners(), pullRequest: request,
       cache: cache)
-    let plan: ReconcilePlan = try await SourceReconciler(
-      source: merge.source, target: VersionedStore(), clock: clock, cache: cache
-    )
-    .plan(ReconcileOptions(), after: merge.live, mergingInto: merge.base)
+    let verdict: MergeVerdict? = try await merge.verdict()
+    let plan: ReconcilePlan = try await merge.plan(
+      by: SourceReconciler(
+        source: merge.source, target: VersionedStore(), clock: clock, cache: cache),
+      ReconcileOptions(), following: verdict)
     let isValid: Bool =
       try await JudgedTree(of: "topic", in: repository(), since: "main", cache).compilation.keySpace
       != nil
@@ -103,7 +104,8 @@ extension Team {
       $0[$1.key] = $1.new.map { String(decoding: $0.bytes, as: UTF8.self) }
     }
     return (
-      planned, try await merge.warnings().filter { $0.severity == .warning }.map(\.message).joined()
+      planned,
+      (verdict?.diagnostics ?? []).filter { $0.severity == .warning }.map(\.message).joined()
     )
   }
 

@@ -29,6 +29,12 @@ extension SourceStatus {
     return problems + scopeProblems
   }
 
+  /// Returns the problems that `status` shows for the source, with their fixes; nil if it has none.
+  package func obstacles(now: Int64) -> String? {
+    let found: [HealthProblem] = problems(now: now)
+    return found.isEmpty ? nil : found.map { "\($0.text) (fix: \($0.fix))" }.joined(separator: "; ")
+  }
+
   private var scopeProblems: [HealthProblem] {
     if let pendingScope {
       return [
@@ -105,6 +111,11 @@ extension SourceStatus {
     }
 
     let resume: String = "configsync resume --source \(name) --reason TEXT"
+    if let obstacle: String = state?.obstacle {
+      return
+        "\(obstacle), so a revert would conflict. To apply the branch as it is, run '\(resume) --force'. "
+        + "To keep the restored values instead, commit them"
+    }
     // Undoing several revisions one by one could pass through a state that was rolled back earlier.
     let revisions: [Int64] =
       emergency.undoes ?? Set([emergency.revision + 1, emergency.headRevision]).sorted(by: >)
@@ -121,13 +132,23 @@ extension SourceStatus {
 
   private func problem(of refusal: RefusedCommit) -> HealthProblem {
     let facts: CommitFacts = refusal.record.facts
+    let error: RefusalRecord.Finding? = (openRefusals.first ?? refusal).record.findings.first
+    let remedy: String =
+      switch error.flatMap({ DiagnosticCode(rawValue: $0.code) }) {
+      case .rolloutHeld:
+        "it only waits behind a failed rollout: "
+          + (error?.hint ?? "see 'configsync rollout status'")
+      case .secretUnopened:
+        "make the secret available to the reconciler, which retries automatically, or push a commit that fixes or reverts it"
+      default: "push a commit that fixes or reverts it"
+      }
     return HealthProblem(
       cause: .commitRefused, source: name,
       message: "source \(name) refused \(facts.commit.short) by "
         + "\(oneLine(facts.changeAuthor.name, bytes: HealthLimits.nameBytes)): \(oneLine(facts.title))",
       detail: (openRefusals.first ?? refusal).firstFinding.map { oneLine($0) },
       fix:
-        "push a commit that fixes or reverts it; 'configsync show \(facts.commit.short)' lists the errors"
+        "\(remedy); 'configsync show \(facts.commit.short)' lists the errors"
     )
   }
 }
@@ -151,11 +172,9 @@ extension StateRecord {
       let flag: String = needsForce ? " --force" : ""
       found = (.suspended, "run 'configsync resume --source \(source) --reason TEXT\(flag)'")
     case .frozen:
-      let flags: String = scope == .whole ? "" : " --source \(source) \(scope.flags)"
-      found = (
-        .frozen,
-        "wait for the freeze to end, or use 'configsync apply\(flags) --during-freeze REASON'"
-      )
+      let command: String =
+        "configsync apply" + (scope == .whole ? "" : " --source \(source) \(scope.flags)")
+      found = (.frozen, "wait for the freeze to end, or use '\(command) --during-freeze REASON'")
     case .stale:
       found = (
         .stale,
@@ -168,7 +187,9 @@ extension StateRecord {
     return HealthProblem(
       cause: found.cause, source: source,
       message: "source \(source) is \(kind.rawValue) since \(oneLine(since))",
-      detail: oneLine(message), fix: found.fix)
+      detail: oneLine(message)
+        + (obstacle.map { "; \(oneLine($0)): run 'configsync validate' in a clone" } ?? ""),
+      fix: found.fix)
   }
 }
 

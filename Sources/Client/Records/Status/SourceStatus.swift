@@ -78,7 +78,9 @@ package struct SourceStatus: Sendable {
     if liveCommit == head?.commit { live = applied }
     // A suspension takes effect immediately, but the state record only changes when a reconciler runs.
     if let suspension, suspension.isSuspended {
+      let obstacle: String? = state?.kind == .suspended && emergency != nil ? state?.obstacle : nil
       state = suspension.state
+      state?.obstacle = obstacle
     } else if suspension != nil, state?.kind == .suspended {
       state = nil
     }
@@ -187,6 +189,9 @@ package struct SourceStatus: Sendable {
 
   /// The URL or path that the source's reconciler polls, without credentials.
   package var repository: String? { registration?.repository }
+
+  /// True if the source's reconciler is `configsync dev`, which says nothing about any remote.
+  package var followsCheckout: Bool { registration?.checkout != nil }
 
   package var scope: SourceScope { headRecord?.scope ?? .whole }
 

@@ -112,7 +112,8 @@ public struct FindingGuide: Sendable {
     merge.method
     A warning of `--base`: the pull request is valid as a merge commit, but a squash or a rebase \
     would lose an author, a trailer or a signature that it needs, or would apply its commits one by one.
-    Use a merge commit. For a deletion, you can instead add `[allow-prune]` to the pull request's title.
+    Use a merge commit. For a deletion, you can instead add `[allow-prune]` to the pull request's title. \
+    GitHub squashes a single commit under its own subject, so add it there.
     compose.removed
     A layer was removed or emptied, and that changes values: services would get the inherited ones, or none. \
     Rollbacks are exempt. In a working tree, this is a warning.

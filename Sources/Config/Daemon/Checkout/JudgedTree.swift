@@ -12,6 +12,8 @@ package struct JudgedTree {
 
   /// Nil if there is no base to merge into.
   package private(set) var merge: PredictedMerge?
+  /// Nil unless the revision has commits that the base lacks.
+  package private(set) var verdict: MergeVerdict?
 
   /// - Throws: `OperationError` if the compiler reached no result.
   private init(_ tree: SourceTree, _ compilation: Compilation) throws {
@@ -86,10 +88,7 @@ package struct JudgedTree {
       let live: CommitID? = merge?.live?.commit
       if let live, !repository.directory.isRoot, try repository.isAncestor(tip, of: live) {
         // The new commits belong to other directories.
-        var compilation: Compilation = compileValues(tree, cache: cache)
-        if compilation.diagnostics.hasErrors { compilation.keySpace = nil }
-        try self.init(tree, compilation)
-        self.merge = merge
+        try await self.init(tree, unchangedBy: merge, cache)
         return
       }
       let cut = try repository.shallowCommits()
@@ -106,15 +105,17 @@ package struct JudgedTree {
         return
       }
       let review = CommitReview(of: source, cache: cache, cut: cut)
-      if let files: LiveFiles = merge?.live {
+      let verdict: MergeVerdict? = try await merge?.verdict()
+      if let verdict {
+        try self.init(tree, verdict.compilation)
+      } else if let files: LiveFiles = merge?.live {
         try self.init(tree, try await review.judge(tip, on: files))
       } else {
         try self.init(tree, try await review.judge(tip, after: nil))
       }
       self.merge = merge
-      if let merge, compilation.keySpace != nil {
-        compilation.diagnostics += try await merge.warnings()
-      }
+      self.verdict = verdict
+      compilation.diagnostics += verdict?.diagnostics ?? []
     } catch let error as GitError {
       guard case .unknownRevision = error, (try? repository.shallowCommits().isEmpty) == false
       else { throw OperationError(.unknown, "\(error)") }
@@ -125,6 +126,18 @@ package struct JudgedTree {
     } catch {
       throw OperationError(.unknown, "\(error)")
     }
+  }
+
+  /// Takes the files of a source that has no commits after the live one.
+  private init(_ tree: SourceTree, unchangedBy merge: PredictedMerge?, _ cache: CompileCache)
+    async throws
+  {
+    let verdict: MergeVerdict? = merge?.tip == merge?.base ? try await merge?.verdict() : nil
+    var compilation: Compilation = verdict?.compilation ?? compileValues(tree, cache: cache)
+    if compilation.diagnostics.hasErrors { compilation.keySpace = nil }
+    try self.init(tree, compilation)
+    self.merge = merge
+    self.verdict = verdict
   }
 
   /// Judges a revision, or the working tree if the revision is nil.

@@ -9,6 +9,8 @@ enum MergeFailure {
   case refused(Method, Diagnostic?)
   /// A squash needs a word in the title. The error is nil if the title is unknown.
   case title(String, Diagnostic?)
+  /// A squash gets the message of the only commit, whose subject lacks a word.
+  case subject(String, Diagnostic)
   /// A squash gets this author, who may not make the change.
   case opener(String, Diagnostic)
   case unknownOpener
@@ -20,6 +22,7 @@ enum MergeFailure {
     switch self {
     case .refused(let method, _): "but not \(method.rawValue)"
     case .title(let word, _): "with \(word) in the title if squashed"
+    case .subject(let word, _): "with \(word) in the commit's subject if squashed"
     case .opener, .unknownOpener: "with an owner as its opener if squashed"
     case .draft: "but a rebase publishes a draft without 'overwritten: skip'"
     }
@@ -36,6 +39,12 @@ enum MergeFailure {
       Self.warning(
         .squashed, error.message,
         hint: "use a merge commit, or add '\(word)' to the title of the pull request")
+    case .subject(let word, let error):
+      Self.warning(
+        .squashed, error.message,
+        hint:
+          "GitHub squashes a single commit under its own subject: add '\(word)' to that, or use a merge commit"
+      )
     case .opener(let address, let error):
       Self.warning(
         .squashed, error.message,

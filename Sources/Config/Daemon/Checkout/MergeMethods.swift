@@ -11,17 +11,17 @@ struct MergeMethods: Sendable {
 
   private typealias Step = (tree: String, author: String, message: String)
 
-  let source: GitConfigSource
-  let head: CommitID
-  let target: CommitID
-  let request: PullRequestFacts
-  let cache: CompileCache
+  let merge: TrialMerge
+  let review: CommitReview
 
-  private var repository: GitRepository { source.repository }
+  private var source: GitConfigSource { merge.source }
+  private var head: CommitID { merge.head }
+  private var target: CommitID { merge.target }
+  private var request: PullRequestFacts { merge.request }
+  private var repository: GitRepository { merge.repository }
 
   func failures(after live: LiveFiles) async throws -> [MergeFailure] {
-    let commits: [CommitFacts] = try repository.commits(reachableFrom: head, butNotFrom: target)
-      .map(repository.facts).filter { $0.parents.count == 1 }
+    let commits: [CommitFacts] = try merge.commits().filter { $0.parents.count == 1 }
     let hasRules: Bool = try [live.commit, head].contains {
       try readSettings(repository.tree(of: $0))?.needsHistory != false
     }
@@ -43,7 +43,7 @@ struct MergeMethods: Sendable {
     // A commit that conflicts on its own is left to the next one.
     let steps: [Step] = try kept.compactMap { facts in
       try (facts == kept.last ? merged : repository.mergedTree(of: target, and: facts.commit)).map {
-        ($0, facts.author.email, facts.subject + "\n\n" + (facts.body ?? ""))
+        ($0, facts.author.email, facts.message)
       }
     }
     if mayFail, !steps.isEmpty || !isBaseLive,
@@ -62,8 +62,10 @@ struct MergeMethods: Sendable {
   private func failures(
     ofSquashing commits: [CommitFacts], into tree: String, after live: LiveFiles
   ) async throws -> [MergeFailure] {
+    let only: CommitFacts? = request.keepsSingleMessage && commits.count == 1 ? commits[0] : nil
     let all: [Diagnostic] = try await errors(
-      in: [(tree, request.opener ?? "", request.title ?? "Squashed pull request")], after: live)
+      in: [(tree, request.opener ?? "", only?.message ?? request.title ?? "Squashed pull request")],
+      after: live)
     var found: [MergeFailure] = []
     if let denial: Diagnostic = all.first(where: { $0.code == .ownerDenied }) {
       found.append(request.opener.map { .opener($0, denial) } ?? .unknownOpener)
@@ -71,14 +73,17 @@ struct MergeMethods: Sendable {
     guard let error: Diagnostic = all.first(where: { $0.code != .ownerDenied }) else {
       return found
     }
+    let isRevert: Bool =
+      commits.allSatisfy(\.claimsRevert) || request.title.map(CommitFacts.isRevertTitle) == true
     let word: String? =
       switch error.code {
       case .pruneLimit, .pruneEmpty, .composeRemoved: "[allow-prune]"
       case .secretDeclassified: "[allow-plaintext]"
       default:
-        commits.allSatisfy(\.claimsRevert) && request.title?.lowercased().contains("revert") != true
+        isRevert && (only?.title ?? request.title).map(CommitFacts.isRevertTitle) != true
           ? "Revert" : nil
       }
+    if let word, only != nil { return found + [.subject(word, error)] }
     if let word { return found + [.title(word, request.title == nil ? nil : error)] }
     // A revert that its author may not make doesn't pass the refused commits before it.
     let dependsOnOpener: Bool =
@@ -104,6 +109,12 @@ struct MergeMethods: Sendable {
         message: step.message + "\n")
       source.trialCommits.insert(tip)
     }
-    return (CommitReview(of: source, cache: cache), try await source.resolve(tip.text))
+    var trial: CommitReview = review
+    trial.source = source
+    return (trial, try await source.resolve(tip.text))
   }
+}
+
+extension CommitFacts {
+  fileprivate var message: String { subject + "\n\n" + (body ?? "") }
 }

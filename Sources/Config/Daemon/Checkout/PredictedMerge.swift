@@ -1,10 +1,10 @@
 package import Compiler
 package import GitSource
-import Reconciler
+package import Reconciler
 package import RecordModel
 
 /// The state of the base branch after a pull request is merged, as `validate --base` and
-/// `plan --base` predict it without a cluster.
+/// `plan` predict it.
 package struct PredictedMerge: Sendable {
   /// A source whose tip is the pull request's head or, unless that directly follows the base, a trial merge.
   package let source: GitConfigSource
@@ -12,20 +12,24 @@ package struct PredictedMerge: Sendable {
   package let base: CommitID
   /// The source's latest commit after the merge.
   package let tip: CommitID
-  /// Nil if the revision is judged as it is.
-  let methods: MergeMethods?
+  /// Nil if the base has the revision already.
+  private let trial: TrialMerge?
+  private var review: CommitReview
   /// The files that are live before the merge; nil if the base branch has no valid commit.
-  package let live: LiveFiles?
+  package private(set) var live: LiveFiles?
   /// True if `owners` may have refused a commit before those that were replayed.
   private var hasUncheckedHistory: Bool = false
+  /// True if the live files are derived from Git.
+  private var isDerived: Bool = false
 
-  /// - Parameter base: a branch or another name, whose commits may have been refused. A commit ID
-  ///   states that this commit is live.
+  /// - Parameters:
+  ///   - base: a branch or another name, whose commits may have been refused. A commit ID states that this commit is live.
+  ///   - stored: the store's knowledge of the source; nil without a cluster.
   /// - Throws: `OperationError` if the branches conflict; `GitError` or `ReconcileError`.
   package init(
     of revision: String, into base: String, in repository: GitRepository,
     trusting signers: TrustedSigners, pullRequest: PullRequestFacts = PullRequestFacts(),
-    cache: CompileCache
+    given stored: SourceFacts? = nil, cache: CompileCache
   ) async throws {
     let target: CommitID = try repository.resolve(base)
     let isCommitID: Bool = target.text.hasPrefix(base.lowercased())
@@ -53,29 +57,38 @@ package struct PredictedMerge: Sendable {
     }
     let isPullRequest: Bool =
       result != facts.commit || facts.parents == [target] && !isCommitID
-    methods =
-      isPullRequest
-      ? MergeMethods(source: source, head: head, target: target, request: request, cache: cache)
-      : nil
+    trial =
+      fork == head
+      ? nil
+      : TrialMerge(
+        source: source, result: result, head: head, target: target, request: request,
+        isOpen: isPullRequest)
+    review = CommitReview(of: source, cache: cache, cut: try repository.shallowCommits())
     self.source = source
     self.base = try await source.resolve(target.text)
     tip = try await source.resolve(result.text)
     let tree: SourceTree = try await source.tree(of: self.base)
     // Without a new commit, nothing goes live that a refused one has left behind.
     let isStated: Bool = tip == self.base || isCommitID
-    if isStated, compileValues(tree, cache: cache).keySpace != nil {
+    if let known: LiveFiles = stored?.live, try await source.isAncestor(known.commit, of: self.base)
+    {
+      review.facts = stored
+      review.clock = .system
+      live = known
+    } else if isStated, compileValues(tree, cache: cache).keySpace != nil {
       live = LiveFiles(self.base)
     } else {
-      live = try await CommitReview(of: source, cache: cache, cut: repository.shallowCommits())
-        .liveFiles(
-          at: self.base, before: source.tree(of: tip),
-          isThorough: readSettings(tree)?.hasOwners == true)
-      let depth: Int = CommitReview.thoroughDepths[0]
-      if readSettings(tree)?.hasOwners == true {
-        hasUncheckedHistory =
-          try await source.firstParents(from: self.base, until: nil, limit: depth + 1).count > depth
-      }
+      try await deriveLiveFiles(hasOwners: readSettings(tree)?.hasOwners == true)
     }
+  }
+
+  private mutating func deriveLiveFiles(hasOwners: Bool) async throws {
+    isDerived = true
+    live = try await review.liveFiles(at: base, before: source.tree(of: tip), isThorough: hasOwners)
+    guard hasOwners else { return }
+    let depth: Int = CommitReview.thoroughDepths[0]
+    hasUncheckedHistory =
+      try await source.firstParents(from: base, until: nil, limit: depth + 1).count > depth
   }
 
   /// Returns the commit to judge. A merge with changes of its own is no trial merge, and stands for itself.
@@ -88,10 +101,36 @@ package struct PredictedMerge: Sendable {
     return head
   }
 
-  /// Returns a diagnostic for each merge method after which a valid pull request may be refused.
-  package func warnings() async throws -> [Diagnostic] {
-    guard let live, tip != base else { return [] }
-    return try await methods?.failures(after: live).map(\.diagnostic) ?? []
+  /// Returns nil if the base has the revision already.
+  package func verdict() async throws -> MergeVerdict? {
+    guard let trial else { return nil }
+    return try await MergeVerdict(of: trial, on: live, by: review)
+  }
+
+  /// Returns the changes that the merge would make.
+  ///
+  /// - Parameter reconciler: one that reads `source`.
+  package func plan(
+    by reconciler: SourceReconciler, _ given: ReconcileOptions, following verdict: MergeVerdict?
+  )
+    async throws -> ReconcilePlan
+  {
+    var options: ReconcileOptions = given
+    options.presumedApprovers = verdict?.presumedApprovers ?? [:]
+    options.storedFacts = review.facts
+    var plan: ReconcilePlan = try await reconciler.plan(
+      options, after: review.facts == nil ? live : verdict?.before ?? live, mergingInto: base)
+    if let verdict, verdict.isUnrelated, !verdict.compilation.diagnostics.hasErrors {
+      plan.commits.removeAll { !$0.findings.isEmpty }
+    }
+    return plan
+  }
+
+  /// The facts that only a cluster has and that the prediction lacks, for people; nil if it lacks none.
+  package var missingFacts: String? {
+    guard isDerived, trial?.isOpen == true, live != nil else { return nil }
+    return
+      "only the cluster knows of rejected commits, failed rollouts and unreadable secrets; this assumes none"
   }
 
   /// Returns the warnings that the base branch has already.
@@ -111,6 +150,7 @@ package struct PredictedMerge: Sendable {
 
   /// An explanation for the user if the base is not live; otherwise nil.
   package var note: String? {
+    guard review.facts == nil else { return nil }
     guard live != LiveFiles(base) else {
       return hasUncheckedHistory
         ? "this assumes that 'owners' has refused nothing before the last \(CommitReview.thoroughDepths[0]) commits of the base. "

@@ -18,6 +18,7 @@ struct PresencePublisher {
   private let process: ProcessPresence
   private let repository: String?
   private let hasOwnRollout: Bool
+  private let checkout: String?
   private let pollLeaseSeconds: Int64
   private var published: Publication?
   /// The key of a record that was written before the source's name was known.
@@ -33,11 +34,13 @@ struct PresencePublisher {
   ///   - repository: the URL or path of the source, without credentials.
   ///   - interval: the time between two polls.
   ///   - hasOwnRollout: true if the config file stages the source's commits.
+  ///   - checkout: see `RegistrationRecord.checkout`.
   init(
     _ presence: SourcePresence, of process: ProcessPresence, repository: String?,
     interval: Duration,
-    hasOwnRollout: Bool
+    hasOwnRollout: Bool, checkout: String? = nil
   ) {
+    self.checkout = checkout
     self.hasOwnRollout = hasOwnRollout
     self.presence = presence
     self.process = process
@@ -86,6 +89,7 @@ struct PresencePublisher {
       next.registration = RegistrationRecord(
         instance: next.record.instance, repository: repository, branch: state.condition.branch)
       if hasOwnRollout { next.registration?.hasOwnRollout = true }
+      next.registration?.checkout = checkout
     }
     try await forgetIfAltered()
     if next != published { try await write(next, of: source, lease: lease) }

@@ -6,14 +6,8 @@ import RecordModel
 /// A prediction of whether the reconciler would accept a pull request once it is merged.
 ///
 /// The pull request is validated as one merge commit by someone who owns nothing, so its earlier
-/// commits can't change the rules for its later ones. The check has neither keys nor a store: it
-/// opens no secret and writes nothing.
+/// commits can't change the rules for its later ones. The check opens no secret and writes nothing.
 struct MergeCheck: Sendable {
-
-  private static let signatureCodes: Set<DiagnosticCode> = [
-    .signatureMissing, .signatureUntrusted, .signatureInvalid,
-  ]
-
   let clone: BranchClone
   let context: String
   let signers: TrustedSigners
@@ -21,82 +15,81 @@ struct MergeCheck: Sendable {
   let requiresSignatures: Bool
   /// A cache that is separate from the reconciler's, since its input is untrusted.
   let cache: CompileCache
+  /// See `PullRequestFacts.keepsSingleMessage`.
+  var isGitHub: Bool = false
+  var clock: ReconcilerClock = .system
 
   /// Returns the status for the head of a pull request.
   ///
   /// - Parameters:
   ///   - tip: the latest commit of the target branch.
-  ///   - live: the files in the store, whose rules apply; nil before the first sync.
+  ///   - facts: the store's knowledge of the source; nil if it has none.
   /// - Throws: an error if the result can't be determined.
-  func status(of head: CommitID, titled title: String? = nil, into tip: CommitID, live: LiveFiles?)
-    async throws -> CommitStatus
-  {
-    let facts: CommitFacts = try clone.repository.facts(of: head)
-    let request = PullRequestFacts(head: head, title: title)
-    guard let merge = try clone.repository.trialMerge(of: head, into: tip, titled: request.title)
-    else {
-      return CommitStatus(.failure, context: context, description: "conflicts with the base branch")
+  func status(
+    of head: CommitID, titled title: String? = nil, into tip: CommitID, given facts: SourceFacts?
+  ) async throws -> CommitStatus {
+    let repository: GitRepository = clone.repository
+    var request = PullRequestFacts(head: head, title: title)
+    request.keepsSingleMessage = isGitHub
+    guard let result = try repository.trialMerge(of: head, into: tip, titled: request.title) else {
+      return status(.failure, "conflicts with the base branch")
     }
-    var source = GitConfigSource(clone.repository, trusting: signers)
-    source.trialCommits = [merge]
-    if let directory: String = source.directory {
-      let isSkipped: Bool = try await source.resolve(merge.text) != merge
-      let isUnchanged: Bool = try clone.repository.changes(from: tip, to: merge).isEmpty
-      // A required check must pass, or it would block the pull requests of other directories.
-      if isSkipped
-        || (isUnchanged
-          && !facts.trailers.contains { $0.key.lowercased().hasPrefix("configsync-") })
-      {
-        return CommitStatus(.success, context: context, description: "no changes in \(directory)")
-      }
-      guard try clone.repository.tree(of: merge).file(at: Settings.fileName) != nil else {
-        return CommitStatus(
-          .failure, context: context, description: "\(directory)/configsync.yaml is missing")
-      }
+    var source = GitConfigSource(repository, trusting: signers)
+    source.trialCommits = [result]
+    let merge = TrialMerge(
+      source: source, result: result, head: head, target: tip, request: request)
+    let isUnchanged: Bool = try repository.changes(from: tip, to: result).isEmpty
+    if let directory: String = source.directory, try !repository.tree(of: result).hasSettings {
+      return isUnchanged
+        ? status(.success, "no changes in \(directory)")
+        : status(.failure, "\(directory)/configsync.yaml is missing")
     }
     var review = CommitReview(of: source, cache: cache)
     review.requiresSignatures = requiresSignatures
-    let result: Compilation =
-      if let live { try await review.judge(merge, on: live) } else {
-        try await review.judge(merge, after: nil)
-      }
-    var errors: [Diagnostic] = result.diagnostics.filter { $0.severity == .error }
-      .map(clone.repository.directory.qualified)
-    var failures: [MergeFailure] = []
-    if errors.isEmpty, let live {
-      failures = try await MergeMethods(
-        source: source, head: head, target: tip, request: request, cache: cache
-      )
-      .failures(after: live)
+    review.facts = facts
+    review.clock = clock
+    let verdict = try await MergeVerdict(of: merge, on: facts?.live, by: review)
+    if verdict.isUnrelated, isUnchanged, let directory: String = source.directory {
+      return status(.success, "no changes in \(directory)")
     }
-    // These requirements depend on the real merge commit, which doesn't exist yet.
-    var conditions: [String] = []
-    // The console's commits have no owner; the person who merges them takes responsibility.
-    if facts.author.email.hasSuffix("@configsync.invalid"),
-      errors.contains(where: { $0.code == .ownerDenied })
+    if verdict.isUnrelated, verdict.compilation.keySpace == nil,
+      !verdict.compilation.diagnostics.hasErrors
     {
-      errors.removeAll { $0.code == .ownerDenied }
-      conditions.append("by an owner")
+      return status(.success, "no changes to the configuration")
     }
-    let ruling: Settings? = readSettings(try clone.repository.tree(of: live?.commit ?? tip))
-    if requiresSignatures || ruling?.requiresSignatures == true
-      || errors.contains(where: { Self.signatureCodes.contains($0.code) })
-    {
-      errors.removeAll { Self.signatureCodes.contains($0.code) }
-      conditions.append("with a trusted signature")
-    }
-    conditions += failures.map(\.condition)
-    return status(errors: errors, conditions: conditions)
+    // The signature depends on the real merge commit, which doesn't exist yet.
+    let ruling: Settings? = readSettings(try repository.tree(of: facts?.live?.commit ?? tip))
+    return status(
+      of: verdict,
+      needsSignature: requiresSignatures || ruling?.requiresSignatures == true
+        || verdict.compilation.diagnostics.hasErrors)
   }
 
-  private func status(errors: [Diagnostic], conditions: [String]) -> CommitStatus {
-    guard let first = errors.first else {
-      let terms: String = conditions.isEmpty ? "" : " " + conditions.joined(separator: ", ")
-      return CommitStatus(.success, context: context, description: "valid if merged" + terms)
+  private func status(of verdict: MergeVerdict, needsSignature: Bool) -> CommitStatus {
+    let errors: [Diagnostic] = verdict.errorsBesideSignatures.map(
+      clone.repository.directory.qualified)
+    guard let first: Diagnostic = errors.first else {
+      // Providers cut the description, so warnings come before the conditions of other merge methods.
+      let terms: [String] =
+        (needsSignature ? ["with a trusted signature"] : [])
+        + verdict.surprises.map { "but it " + $0 }
+        + verdict.failures.map(\.condition) + verdict.assumptions.map { "provided that " + $0 }
+      let start: String =
+        verdict.presumedApprovers.isEmpty
+        ? "valid if merged" : "valid " + MergeVerdict.ownerCondition
+      return status(.success, start + (terms.isEmpty ? "" : " ") + terms.joined(separator: ", "))
+    }
+    let start: String = verdict.blocker.map { "blocked by \($0.shortDescription): " } ?? ""
+    guard first.code != .rolloutHeld else {
+      return status(
+        .failure,
+        start + "it was rejected or failed its rollout, and must be reverted or fixed first")
     }
     let place: String = "\(first.span.file):\(first.span.start.line):\(first.span.start.column)"
-    return CommitStatus(
-      .failure, context: context,
-      description: "\(place): \(first.message)\(countOfOthers(in: errors))")
+    return status(.failure, "\(start)\(place): \(first.message)\(countOfOthers(in: errors))")
+  }
+
+  private func status(_ state: CommitStatus.State, _ description: String) -> CommitStatus {
+    CommitStatus(state, context: context, description: description)
   }
 }

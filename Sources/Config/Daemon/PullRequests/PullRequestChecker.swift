@@ -24,10 +24,10 @@ actor PullRequestChecker {
       initial: spacing, maximum: .seconds(300), jitter: Backoff.narrowJitter)
   }
 
-  /// The commits and files that a status depends on, besides the pull request's head.
+  /// The facts that a status depends on, besides the pull request's head.
   private struct Base: Equatable {
     var tip: CommitID
-    var live: LiveFiles?
+    var facts: SourceFacts?
     /// The title of the pull request, which can give consent.
     var title: String?
   }
@@ -107,7 +107,7 @@ actor PullRequestChecker {
       do {
         let condition: ReconcilerCondition = presence.current.condition
         if condition.isActive, let name: String = condition.entitledSource {
-          isIdle = try await round { try await records.status(of: name)?.liveFiles }
+          isIdle = try await round(of: name, in: records)
         } else {
           // The active reconciler may replace these statuses.
           entries = [:]
@@ -133,7 +133,7 @@ actor PullRequestChecker {
   /// Brings the statuses up to date.
   ///
   /// - Returns: false if pull requests are left for the next round.
-  private func round(live: @Sendable () async throws -> LiveFiles?) async throws -> Bool {
+  private func round(of name: String, in records: RecordReader) async throws -> Bool {
     let forge = ForgeClient(
       address, token: try SecretFile.read(destination.secretFile),
       by: try RequestSender(authorities: destination.authoritiesFile))
@@ -149,9 +149,13 @@ actor PullRequestChecker {
     let branch: String = try await check.clone.branch(named: source.branch)
     let requests: [OpenPullRequest] = open.filter { $0.base == branch }
     // The store is read first, so that the fetch includes its commit.
-    let files: LiveFiles? = try await live()
+    var facts: SourceFacts?
+    if let status: SourceStatus = try await records.status(of: name) {
+      facts = try await SourceFacts(of: status, in: records)
+      facts?.ownRollout = source.rollout.options.settings
+    }
     var base = Base(
-      tip: try await check.clone.fetch(following: source.branch).tip, live: files)
+      tip: try await check.clone.fetch(following: source.branch).tip, facts: facts)
     let heads = try await heads(of: requests, into: branch, in: check.clone)
     let current: Set<CommitID> = Set(heads.map(\.commit))
     entries = entries.filter { current.contains($0.key) }
@@ -178,7 +182,8 @@ actor PullRequestChecker {
         clone: BranchClone(
           of: source.url, with: source.credentials, in: directory, directory: source.directory),
         context: context, signers: signers, requiresSignatures: source.requiresSignatures,
-        cache: CompileCache().publishing(only: source.scope.only))
+        cache: CompileCache().publishing(only: source.scope.only), isGitHub: address.kind == .github
+      )
     check = opened
     return opened
   }
@@ -217,7 +222,8 @@ actor PullRequestChecker {
         // The provider updates the reference some time after a push.
         guard try check.clone.repository.holds(head) else { return }
       }
-      status = try await check.status(of: head, titled: base.title, into: base.tip, live: base.live)
+      status = try await check.status(
+        of: head, titled: base.title, into: base.tip, given: base.facts)
     } catch {
       try Task.checkCancellation()
       // The error may name files of this machine, and the status may be public.

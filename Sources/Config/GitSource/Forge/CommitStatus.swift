@@ -86,19 +86,23 @@ public struct StatusAddress: Hashable, Sendable {
   /// Derives `api` and `repository`, where they are nil, from the URL from which the repository is
   /// fetched.
   ///
+  /// - Parameter flag: the command's own flag for `api`; nil for the reconciler's settings.
   /// - Throws: `OutgoingError` if that is impossible, and as the other initializer.
   public init(
-    _ kind: ForgeKind, api: String?, repository: String?, ofRepositoryAt url: String
+    _ kind: ForgeKind, api: String?, repository: String?, ofRepositoryAt url: String,
+    flag: String? = nil
   ) throws(OutgoingError) {
+    let settings: String = flag ?? StatusAddress.reconcilerSettings
     if let api, let repository {
       try self.init(kind, api: api, repository: repository)
+      self.settings = settings
       return
     }
     guard let remote = try? GitRemote(url),
       let host = StatusAddress.host(of: remote) ?? (api == nil ? nil : remote.host)
     else {
       throw OutgoingError(
-        "the API can't be derived from the source's URL; set \(StatusAddress.reconcilerSettings)")
+        "the API can't be derived from the source's URL; set \(settings)")
     }
     let guessed =
       switch kind {
@@ -118,11 +122,13 @@ public struct StatusAddress: Hashable, Sendable {
       let root: String = "https://\(host)/\(path.dropLast(2).joined(separator: "/"))"
       throw OutgoingError(
         "'\(path.joined(separator: "/"))' is not of the form OWNER/NAME. If the Git provider is "
-          + "served under a path, set \(StatusAddress.reconcilerSettings), for example to "
-          + "\(root)/api/\(kind == .github ? "v3" : "v1") and \(path.suffix(2).joined(separator: "/"))"
+          + "served under a path, set \(settings), for example to "
+          + "\(root)/api/\(kind == .github ? "v3" : "v1")"
+          + (flag == nil ? " and \(path.suffix(2).joined(separator: "/"))" : "")
       )
     }
     try self.init(kind, api: api ?? guessed, repository: repository ?? path.joined(separator: "/"))
+    self.settings = settings
   }
 
   /// Returns the host at which the forge of a remote answers over https, with the port unless it is

@@ -36,17 +36,21 @@ extension ForgeClient {
     var writer: Account? { user ?? author }
   }
 
+  /// The treatment of a pull request that has no comment with the topic yet.
+  package enum MissingComment: Sendable { case added, omitted }
+
+  package enum CommentOutcome: Sendable { case added, updated, omitted }
+
   /// The size at which a comment is truncated. GitHub accepts 65,536 characters.
   private static let commentBytes: Int = 60_000
 
   /// Updates this token's comment with the same topic on a pull request, or else adds one.
   ///
   /// A token with write access can edit anyone's comment, so the marker doesn't prove ownership.
-  ///
-  /// - Returns: true if a comment was updated.
   package func comment(
-    _ text: String, topic: String, on number: Int, in runner: Runner = Runner()
-  ) async throws -> Bool {
+    _ text: String, topic: String, on number: Int, in runner: Runner = Runner(),
+    ifMissing: MissingComment = .added
+  ) async throws -> CommentOutcome {
     let marker: String = "<!-- configsync: \(topic) -->"
     let body: [String: String] = ["body": marker + "\n" + ForgeClient.fit(text, for: address.kind)]
     let isGitLab: Bool = address.kind == .gitlab
@@ -68,13 +72,14 @@ extension ForgeClient {
       }
     }
     let account: Account? = marked.isEmpty ? nil : try await ownAccount(in: runner)
-    if try await updateComment(of: account) { return true }
+    if try await updateComment(of: account) { return .updated }
+    guard ifMissing == .added || account == nil && !marked.isEmpty else { return .omitted }
     let added: Comment = try await call("POST", list, body)
     // A token that can't look up its account learns it from the new comment.
-    guard account == nil, try await updateComment(of: added.writer) else { return false }
+    guard account == nil, try await updateComment(of: added.writer) else { return .added }
     // If this fails, both comments are current, and later runs update the newer one.
     _ = try? await exchange("DELETE", address.request("\(item)/\(added.id)", nil, token: token))
-    return true
+    return .updated
   }
 
   /// Returns the token's account; nil if the provider won't say.

@@ -20,6 +20,8 @@ package struct PullRequestFacts: Hashable, Sendable {
   package var title: String?
   /// The email address that a squash gets as its author.
   package var opener: String?
+  /// True on GitHub, where a squash of a single commit gets that commit's message, and not the title.
+  package var keepsSingleMessage: Bool = false
 
   package init(head: CommitID? = nil, title: String? = nil) {
     self.head = head
@@ -42,6 +44,15 @@ package struct PullRequestFacts: Hashable, Sendable {
     )
     .flatMap { try? JSONDecoder().decode(Event.self, from: $0) }?.request
     self.init(head: request?.head?.sha.flatMap { CommitID($0) }, title: request?.title)
+    // Gitea and Forgejo also set GitHub's variables.
+    keepsSingleMessage =
+      request != nil && environment["GITHUB_ACTIONS"] != nil && !Self.isGitea(environment)
+  }
+
+  /// Returns true if a job's environment variables are those of Gitea or Forgejo Actions.
+  package static func isGitea(_ environment: [String: String]) -> Bool {
+    environment["GITEA_ACTIONS"] != nil
+      || environment["GITHUB_API_URL"]?.hasSuffix("/api/v1") == true
   }
 
   /// Returns the facts about the pull request that a commit is the head or the provider's trial merge of.
@@ -52,6 +63,7 @@ package struct PullRequestFacts: Hashable, Sendable {
     if let merged, commit.subject == "Merge \(merged) into \(commit.parents[0])" {
       facts.head = merged
       facts.opener = commit.author.email
+      facts.keepsSingleMessage = true
     }
     facts.head = facts.head ?? commit.commit
     return facts

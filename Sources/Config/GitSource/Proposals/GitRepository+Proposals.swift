@@ -11,7 +11,7 @@ extension GitRepository {
   }
 
   /// The address of all such commits. It is nobody's, so that none passes for an owner's.
-  private static let address = "console@configsync.invalid"
+  package static let consoleAddress: String = "console@configsync.invalid"
 
   /// Writes a commit that no branch has.
   ///
@@ -25,7 +25,7 @@ extension GitRepository {
       try GitRepository.withCommit(parent, in: repository) { first throws(GitError) in
         func write(_ tree: git_oid, _ parents: [OpaquePointer?]) throws(GitError) -> CommitID {
           try GitRepository.commit(
-            tree, parents, by: author, email: email ?? GitRepository.address, message,
+            tree, parents, by: author, email: email ?? GitRepository.consoleAddress, message,
             in: repository)
         }
         switch step {

@@ -68,6 +68,10 @@ public struct ReconcileOptions: Hashable, Sendable {
   var confirmedHead: CommitID?
   /// Accepts a signature that can't be checked because no keys are trusted, as in a plan.
   package var takesUnchecked = false
+  /// The people who count as approvers of some commits, because a prediction assumes that one of them merges.
+  package var presumedApprovers: [CommitID: [String]] = [:]
+  /// The real store's facts, for a prediction that runs without that store.
+  package var storedFacts: SourceFacts?
 
   public init(
     name: String? = nil, history: HistoryMode = .head, acceptsRewrite: Bool = false,
@@ -140,6 +144,8 @@ public struct ReconcileReport: Sendable {
   var initialFiles: LiveFiles?
   package var files: LiveFiles?
   package var waitReason: WaitReason = .upToDate
+  /// See `StateRecord.obstacle`.
+  var obstacle: String?
 
   /// True if the changes of the latest commit are live, even if earlier commits still wait.
   package var isTipLive: Bool {

@@ -77,7 +77,7 @@ public struct SourceReconciler: Sendable {
       let report = run.report
       try await note(
         report.state, of: opening.name, lookedForDrift: report.lookedForDrift,
-        drifted: report.drift.contested + report.drift.reported)
+        drifted: report.drift.contested + report.drift.reported, obstacle: report.obstacle)
       return report
     }
   }

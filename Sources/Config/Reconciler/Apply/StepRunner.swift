@@ -335,6 +335,7 @@ final class StepRunner {
 
   private func wait(for reason: WaitReason, in backlog: Backlog) async throws {
     report.waitReason = reason
+    report.obstacle = try await obstacle(besides: reason, in: backlog)
     let revisions: [PendingRevision] = backlog.staging == nil ? [] : backlog.revisions()
     if backlog.staging != nil { try await records.deleteRefusals(of: revisions) }
     try await reportRefusals(among: backlog.commits[...])
@@ -350,6 +351,22 @@ final class StepRunner {
     // A single run does not wait for a rollout of commits that it lacks.
     if inputs.options.isRepeated || reason != .rollout || !revisions.isEmpty {
       report.rollout = records.current.content ?? records.failed.content
+    }
+  }
+
+  /// Returns the value of `StateRecord.obstacle`.
+  private func obstacle(besides reason: WaitReason, in backlog: Backlog) async throws -> String? {
+    switch reason {
+    case .frozen:
+      return try await observer.reader.breakage(among: backlog.commits).map {
+        "the branch has not compiled since \($0.shortDescription)"
+      }
+    case .emergencyHold:
+      let keys: [ConfigPath] = backlog.commits.last { $0.revision != nil }?.conflicts ?? []
+      guard !keys.isEmpty else { return nil }
+      return
+        "the branch has since given \(shortList(of: Set(keys).sorted().map(\.text))) a third value"
+    default: return nil
     }
   }
 

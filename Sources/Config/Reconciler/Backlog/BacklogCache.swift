@@ -31,6 +31,8 @@ final class BacklogCache: @unchecked Sendable {
   var rules: (next: CommitID?, settings: Settings?)?
   /// The result of following the commits that a restore has lost, and the revisions of the decisions behind it.
   var catchUp: (tip: CommitID, decisions: Set<Int64>, result: CatchUp)?
+  /// The result of `BacklogReader.breakage(among:)`.
+  var breakage: (tip: CommitID, commit: CommitFacts?)?
   /// The states of compiled commits; nil for one that has errors.
   var states: [LiveFiles: PublishedState?] = [:] {
     didSet { if states.count > BacklogLimits.historyStates { states = [:] } }
@@ -74,6 +76,7 @@ final class BacklogCache: @unchecked Sendable {
     claims = [:]
     rollbacks = [:]
     rules = nil
+    breakage = nil
     catchUp = nil
     files = live
   }

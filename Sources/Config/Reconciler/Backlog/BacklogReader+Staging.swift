@@ -49,7 +49,9 @@ extension BacklogReader {
     async throws -> Set<String>
   {
     // Staging is the safe assumption, and the rollout then reports a missing permission.
-    guard let target: any ConfigTarget = validator?.store.target else { return [prefix.inside] }
+    guard let target: any ConfigTarget = validator?.store.target else {
+      return presumedFollowers ?? [prefix.inside]
+    }
     do {
       let running: [ConsumerRecord] = try await target.consumers(of: prefix)
       return Set(

@@ -60,6 +60,7 @@ extension BacklogReader {
           chain.rollbacks, in: id, keys: commit.keys ?? .empty,
           storedSecrets: revision.storedSecrets)
         commit.includesRollbacks = lacking.isEmpty
+        commit.conflicts = lacking.flatMap { $0.conflicts(in: commit.keys ?? .empty) }
         if commit.revision != nil { chain.missing = lacking }
       }
     }
@@ -69,6 +70,24 @@ extension BacklogReader {
     chain.isAtStart = false
     chain.state = revision.state
     chain.judge.live.add(LiveFiles(id))
+  }
+
+  /// Returns the commit since which the branch does not compile; nil if its latest commit does. A freeze puts off all
+  /// other validation.
+  func breakage(among commits: [WaitingCommit]) async throws -> CommitFacts? {
+    guard let tip: CommitID = commits.last?.id else { return nil }
+    if let known = cache.breakage, known.tip == tip { return known.commit }
+    var found: CommitFacts?
+    for commit in commits.suffix(BacklogLimits.lookahead).reversed() {
+      // A commit that can't be read is reported once the freeze is over.
+      guard let tree: SourceTree = try? await inputs.source.tree(of: commit.id),
+        let result: Compilation = try? inputs.files.compile(tree), result.keySpace == nil
+      else { break }
+      found = commit.facts
+    }
+    try Task.checkCancellation()
+    cache.breakage = (tip, found)
+    return found
   }
 
   /// Returns the error for a commit whose rollout has failed as part of a later one.
@@ -113,6 +132,13 @@ extension BacklogReader {
       errors = found
       premises += given
     case nil: break
+    }
+    if let keys: KeySpace = valid?.verdict.compilation.keySpace, !recorded.isEmpty,
+      case let found = try await recorded.errors(in: facts, with: keys, of: inputs.source),
+      !found.isEmpty
+    {
+      valid = nil
+      errors = found
     }
     if errors.contains(where: { $0.code == .limitJsonnet }) {
       premises.append(.retry(at: inputs.clock.uptime() + Self.limitRetryDelay))

@@ -22,6 +22,10 @@ final class BacklogReader {
   let cache: BacklogCache
   /// Nil without a store. Its checks are then skipped.
   let validator: StoreValidator?
+  /// In a prediction: the refusals that the real reconciler has recorded.
+  let recorded: RecordedRefusals
+  /// Without a store: the prefixes that are assumed to have consumers; nil for all.
+  var presumedFollowers: Set<String>?
   /// The time spent on validation.
   var compileTime: Duration = .zero
   /// The task that compiles the next commit of a replay, while the current one is written.
@@ -31,6 +35,7 @@ final class BacklogReader {
     self.inputs = inputs
     self.cache = cache
     self.validator = validator
+    recorded = RecordedRefusals(inputs.options.storedFacts?.refusals ?? [:])
   }
 
   deinit { lookahead?.cancel() }

@@ -26,7 +26,10 @@ final class BacklogSimulation {
   private(set) var files: LiveFiles
   private var history: LiveHistory
   private var waiting: [CommitID] = []
+  private var passesRollouts: Bool = false
   private let reader: BacklogReader
+
+  var recorded: RecordedRefusals { reader.recorded }
 
   /// - Parameter validator: nil to skip the checks that need a store.
   init(
@@ -38,6 +41,16 @@ final class BacklogSimulation {
     self.files = files
     self.history = history ?? LiveHistory(assuming: files)
     reader = BacklogReader(inputs, cache: BacklogCache(), validator: validator)
+  }
+
+  /// Stages commits as the reconciler does, and assumes that each rollout passes.
+  ///
+  /// - Parameter own: the reconciler's own settings; nil for those of the live commit.
+  func passRollouts(under own: RolloutSettings?) {
+    staging = { own ?? $0 }
+    passesRollouts = true
+    // As in a plan, a prefix without keys has no consumers.
+    reader.presumedFollowers = []
   }
 
   /// Receives commits one at a time, as if the reconciler had kept up with them.
@@ -52,8 +65,8 @@ final class BacklogSimulation {
       try await readBacklog()
       switch backlog.next() {
       case .apply(let due), .promote(let due):
-        revisions += due
-        for revision in due { advance(to: LiveFiles(revision.target.commit)) }
+        apply(due)
+      case .rollout(.start(let due)) where passesRollouts: apply([due[0]])
       case .rollBackFirst(let revert):
         rollbacks.append(revert)
         advance(to: revert.files)
@@ -86,6 +99,11 @@ final class BacklogSimulation {
     files = next
   }
 
+  private func apply(_ due: [PendingRevision]) {
+    revisions += due
+    for revision in due { advance(to: LiveFiles(revision.target.commit)) }
+  }
+
   private func readBacklog() async throws {
     let rules: Settings? = try await reader.rules(after: files, for: waiting.first)
     baseline.files = files
@@ -111,10 +129,11 @@ extension BacklogSimulation {
   /// - Parameters:
   ///   - next: the files of the commit that follows. If it adds configsync.yaml, nothing is live.
   ///   - depths: the numbers of commits to follow. The oldest one that compiles counts as live.
+  ///   - prepare: gets each simulation before it starts.
   ///   - hasParents: returns false for the first commit of a shallow clone.
   static func liveFiles(
     by inputs: RunInputs, before next: SourceTree? = nil, depths: [Int],
-    freezes: FreezeRule = .ignored,
+    preparing prepare: (BacklogSimulation) -> Void,
     hasParents: (CommitFacts) async throws -> Bool
   ) async throws -> LiveFiles? {
     var live: LiveFiles?
@@ -134,7 +153,7 @@ extension BacklogSimulation {
       for index in hasSettings ? Array(commits.indices) : commits.indices.reversed()
       where try await inputs.files.compile(inputs.source.tree(of: commits[index])).keySpace != nil {
         let simulation = BacklogSimulation(inputs, after: LiveFiles(commits[index]))
-        simulation.freezes = freezes
+        prepare(simulation)
         if hasSettings { try await simulation.follow(commits[(index + 1)...]) }
         live = simulation.files
         break

@@ -28,6 +28,17 @@ struct LiveRollback {
     }
   }
 
+  /// Returns the keys in which a commit has a third value for a part that was rolled back.
+  func conflicts(in keys: KeySpace) -> [ConfigPath] {
+    (changes ?? []).filter { change in
+      let edit = ValueEdit(change)
+      return zip(
+        edit.statuses(in: keys.part(at: change.key)), edit.statuses(in: live.part(at: change.key))
+      )
+      .contains { $0 == .conflicting && $1 != .conflicting }
+    }.map(\.key)
+  }
+
   /// Returns true if a commit's keys still have all that was rolled back.
   func isIgnored(by keys: KeySpace) -> Bool {
     (changes ?? []).allSatisfy {

@@ -18,6 +18,8 @@ struct WaitingCommit {
   var keys: KeySpace?
   /// False if the commit is valid, and lacks a rollback that is live.
   var includesRollbacks: Bool = true
+  /// The keys of a missing rollback that have neither its value nor the one that it undid.
+  var conflicts: [ConfigPath] = []
   /// True if the commit is a rollback that has gone first or could do so.
   var isRollback: Bool = false
   /// The edits of a rejected commit, or of those that a merge joins with a revert, as `git pull` does.

@@ -19,13 +19,17 @@ public struct CommitReview: Sendable {
   private static let replayDepths: [Int] = [20, 100]
   package static let thoroughDepths: [Int] = [80, 100]
 
-  private let source: any ConfigSource
-  private let cache: CompileCache
+  package var source: any ConfigSource
+  package let cache: CompileCache
   private let cut: Set<CommitID>
   /// True if the reconciler requires signatures, whatever the repository says.
   package var requiresSignatures: Bool = false
-  /// The commits that the reconciler skips, if the store is known.
-  package var rejections: [CommitID: RejectionRecord] = [:]
+  /// Nil without a store.
+  package var facts: SourceFacts?
+  /// Matters only for freezes and the revert window.
+  package var clock = ReconcilerClock(now: { 0 }, offset: { _, _ in 0 })
+  /// See `ReconcileOptions.presumedApprovers`.
+  package var presumedApprovers: [CommitID: [String]] = [:]
 
   /// - Parameter cut: commits whose parents the source lacks, as in a shallow clone.
   public init(of source: some ConfigSource, cache: CompileCache, cut: Set<CommitID> = []) {
@@ -60,25 +64,7 @@ public struct CommitReview: Sendable {
 
   /// Judges a commit after all others that follow some live files.
   package func judge(_ tip: CommitID, on files: LiveFiles) async throws -> Compilation {
-    let commits: [CommitID] = try await newCommits(after: files.commit, to: tip)
-    guard !commits.isEmpty else { throw Failure.nothingNew(tip: tip, base: files.commit) }
-    let simulation = BacklogSimulation(inputs(to: tip), after: files)
-    try await simulation.follow(commits)
-    let own: WaitingCommit? = simulation.backlog.commits.last ?? simulation.passed.last
-    // A check must not block a revert that would pass the refused commits before it.
-    if let verdict: CommitJudge.Verdict = own?.revision?.verdict
-      ?? simulation.rollbacks.last(where: { $0.claim.facts.commit == tip })?.verdict
-    {
-      return verdict.compilation
-    }
-    guard let errors: [Diagnostic] = own?.errors else {
-      throw ReconcileError.uncompiled(
-        "too many commits wait before \(tip.short), or one of them can't be validated")
-    }
-    var compilation: Compilation = compileValues(try await source.tree(of: tip), cache: cache)
-    compilation.keySpace = nil
-    compilation.diagnostics = errors
-    return compilation
+    try await predict(tip, on: files).compilation
   }
 
   /// Returns an unstaged key that would have a temporary value if the commits after `base` were pushed at once.
@@ -113,12 +99,10 @@ public struct CommitReview: Sendable {
   ///
   /// - Parameter staging: returns the rollout settings, given those of the live commit.
   package func forecast(
-    of tip: CommitID, after files: LiveFiles, history: LiveHistory, clock: ReconcilerClock,
+    of tip: CommitID, after files: LiveFiles,
     staging: @escaping (RolloutSettings?) -> RolloutSettings?
   ) async throws -> Forecast {
-    let simulation = BacklogSimulation(
-      inputs(to: tip, clock: clock), after: files, history: history)
-    simulation.baseline.rejections = rejections
+    let simulation: BacklogSimulation = simulation(to: tip, after: files)
     simulation.staging = staging
     simulation.freezes = .enforced
     var forecast = Forecast()
@@ -187,15 +171,25 @@ public struct CommitReview: Sendable {
   {
     try await BacklogSimulation.liveFiles(
       by: inputs(to: tip), before: next,
-      depths: isThorough ? Self.thoroughDepths : Self.replayDepths
+      depths: isThorough ? Self.thoroughDepths : Self.replayDepths,
+      preparing: { $0.passRollouts(under: nil) }
     ) {
       !cut.contains($0.commit)
     }
   }
 
+  /// Returns a simulation that has all the facts that the review has.
+  func simulation(to tip: CommitID, after files: LiveFiles) -> BacklogSimulation {
+    // The records describe only the files that the store has.
+    let history: LiveHistory? = facts?.live == files ? facts?.history() : nil
+    let simulation = BacklogSimulation(inputs(to: tip), after: files, history: history)
+    simulation.baseline.rejections = facts?.rejections ?? [:]
+    return simulation
+  }
+
   /// Returns the commits after `base`, oldest first. If the branch does not contain `base`, they are
   /// the commits that `base` does not contain.
-  private func newCommits(after base: CommitID, to tip: CommitID) async throws -> [CommitID] {
+  func newCommits(after base: CommitID, to tip: CommitID) async throws -> [CommitID] {
     if let commits = try await source.commits(after: base, to: tip) { return commits }
     var new: [CommitID] = []
     for commit in try await source.firstParents(from: tip, until: nil) {
@@ -205,12 +199,11 @@ public struct CommitReview: Sendable {
     return new.reversed()
   }
 
-  /// - Parameter clock: matters only for freezes and the revert window.
-  private func inputs(
-    to tip: CommitID, clock: ReconcilerClock = ReconcilerClock(now: { 0 }, offset: { _, _ in 0 })
-  ) -> RunInputs {
+  private func inputs(to tip: CommitID) -> RunInputs {
     var options = ReconcileOptions(requiresSignatures: requiresSignatures)
     options.takesUnchecked = true
+    options.presumedApprovers = presumedApprovers
+    options.storedFacts = facts
     return RunInputs(source: source, cache: cache, clock: clock, options: options, tip: tip)
   }
 }

@@ -76,9 +76,9 @@ extension SourceReconciler {
   /// store is not read.
   ///
   /// - Throws: `ReconcileError.uncompiled` if they don't compile.
-  package func plan(_ options: ReconcileOptions, after files: LiveFiles) async throws
-    -> ReconcilePlan
-  {
+  package func plan(
+    _ options: ReconcileOptions, after files: LiveFiles
+  ) async throws -> ReconcilePlan {
     let base: CommitID = files.commit
     let store = PlanningTarget(over: nil)
     let cache: CompileCache = cache(for: options)
@@ -109,9 +109,14 @@ extension SourceReconciler {
     record.directory = source.directory
     record.scope = options.scope ?? .whole
     record.files = files.isAhead ? files : nil
-    let transaction = try first.transaction(
+    var transaction = try first.transaction(
       record,
       access: policy == nil ? nil : access, on: actual)
+    for (commit, rejection) in (options.storedFacts?.rejections ?? [:]).sorted(by: {
+      $0.key.text < $1.key.text
+    }) {
+      try transaction.put(rejection, at: ReservedKeys.rejections(of: actual.source) + commit.text)
+    }
     _ = try await store.commit(transaction)
     store.settle()
     var options = options
@@ -128,9 +133,9 @@ extension SourceReconciler {
   /// Finds out what a merge would change. The refused commits of the base branch are not listed.
   ///
   /// - Parameter live: nil for an empty store.
-  package func plan(_ options: ReconcileOptions, after live: LiveFiles?, mergingInto base: CommitID)
-    async throws -> ReconcilePlan
-  {
+  package func plan(
+    _ options: ReconcileOptions, after live: LiveFiles?, mergingInto base: CommitID
+  ) async throws -> ReconcilePlan {
     var options: ReconcileOptions = options
     options.takesUnchecked = true
     guard let live else { return try await plan(options, on: PlanningTarget(over: nil)) }

@@ -32,7 +32,9 @@ struct CatchUpSearch {
         || compileValues(tree, cache: inputs.cache).keySpace == nil,
       let files: LiveFiles = try await BacklogSimulation.liveFiles(
         by: inputs, depths: [ReconcileOptions.firstSyncCommits],
-        freezes: inputs.options.freezeOverride == nil ? .sinceItsStart : .ignored,
+        preparing: {
+          $0.freezes = inputs.options.freezeOverride == nil ? .sinceItsStart : .ignored
+        },
         hasParents: { try await inputs.source.holds($0.parents[0]) }),
       try await inputs.source.tree(of: files.commit).file(at: Settings.fileName) != nil
     else { return latest }

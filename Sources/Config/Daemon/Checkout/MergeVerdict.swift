@@ -1,0 +1,160 @@
+package import Compiler
+import GitSource
+import Reconciler
+package import RecordModel
+
+/// The expected outcome of merging a pull request. `validate`, `plan` and the reconciler's status all report it.
+package struct MergeVerdict: Sendable {
+  package static let ownerCondition: String = "if an owner merges it with a merge commit"
+
+  private static let signatureCodes: Set<DiagnosticCode> = [
+    .signatureMissing, .signatureUntrusted, .signatureInvalid,
+  ]
+
+  /// Its key space is nil if the reconciler would refuse the merge.
+  package private(set) var compilation: Compilation
+  /// True if the pull request is no concern of the source. `compilation` then lacks the errors of the base.
+  package private(set) var isUnrelated: Bool = false
+  /// The waiting commit that causes the first error; nil if the pull request does.
+  package private(set) var blocker: CommitFacts?
+  /// Empty unless the pull request is valid only if an owner merges it. See `ReconcileOptions.presumedApprovers`.
+  package private(set) var presumedApprovers: [CommitID: [String]] = [:]
+  /// The files that are live just before the merge; nil if there are none.
+  package private(set) var before: LiveFiles?
+  /// The effects that the pull request's diff doesn't show, each as the end of a sentence that starts with "it".
+  package private(set) var surprises: [String] = []
+  /// The assumptions that only the reconciler can check, each as the end of a sentence that starts with "if".
+  package private(set) var assumptions: [String] = []
+  private(set) var failures: [MergeFailure] = []
+
+  /// - Parameters:
+  ///   - live: the files in the store, whose rules apply; nil before the first sync.
+  ///   - review: has the facts that the caller knows.
+  init(of merge: TrialMerge, on live: LiveFiles?, by review: CommitReview) async throws {
+    let cache: CompileCache = review.cache
+    before = live
+    if try await merge.isSkipped() {
+      compilation = compileValues(try merge.repository.tree(of: merge.result), cache: cache)
+      dismissErrors()
+      return
+    }
+    let tip: CommitID = try await merge.source.resolve(merge.result.text)
+    guard let live else {
+      compilation = try await review.judge(tip, after: nil)
+      if compilation.keySpace == nil, try merge.leavesSourceAlone(cache: cache) { dismissErrors() }
+      return
+    }
+    var prediction: CommitReview.Prediction = try await review.predict(tip, on: live)
+    if prediction.compilation.diagnostics.contains(where: { $0.code == .ownerDenied }), merge.isOpen
+    {
+      var lenient: CommitReview = review
+      lenient.presumedApprovers = try Self.approvers(ofBotsIn: merge, on: live)
+      if !lenient.presumedApprovers.isEmpty {
+        prediction = try await lenient.predict(tip, on: live)
+        presumedApprovers = lenient.presumedApprovers
+      }
+    }
+    compilation = prediction.compilation
+    blocker = prediction.blocker
+    before = prediction.before
+    let history = FileHistory(of: merge.source, cache: cache)
+    let changes: [KeySpaceDiff.Change] = try await Self.changes(of: prediction, in: history)
+    if changes.isEmpty, try await Self.keepsRules(in: prediction, of: history),
+      try merge.leavesSourceAlone(cache: cache)
+    {
+      dismissErrors(keeping: blocker == nil ? Self.signatureCodes : [])
+      return
+    }
+    guard compilation.keySpace != nil else { return }
+    try await noteEffects(of: changes, in: prediction, of: merge, by: review)
+    // Only a merge commit makes an owner responsible, whatever else the other methods would lose.
+    guard merge.isOpen, presumedApprovers.isEmpty else { return }
+    failures = try await MergeMethods(merge: merge, review: review).failures(after: live)
+  }
+
+  /// The warnings and notes about the merge itself.
+  package var diagnostics: [Diagnostic] {
+    guard compilation.keySpace != nil else { return [] }
+    let needsOwner = Diagnostic(
+      .mergeMethod, .note, at: SourceSpan(file: Settings.fileName),
+      "the pull request is valid " + Self.ownerCondition,
+      hint: "a squash, a rebase or an automatic merge by the bot would be refused")
+    return (presumedApprovers.isEmpty ? [] : [needsOwner]) + failures.map(\.diagnostic)
+  }
+
+  /// Returns the errors apart from those that the merger's signature can fix.
+  var errorsBesideSignatures: [Diagnostic] {
+    compilation.diagnostics.filter {
+      $0.severity == .error && !Self.signatureCodes.contains($0.code)
+    }
+  }
+
+  /// Removes the errors, which the base has too. Only a missing signature can be the pull request's own.
+  private mutating func dismissErrors(keeping codes: Set<DiagnosticCode> = []) {
+    isUnrelated = true
+    blocker = nil
+    presumedApprovers = [:]
+    compilation.diagnostics.removeAll {
+      $0.severity == .error && !codes.contains($0.code)
+    }
+  }
+
+  private mutating func noteEffects(
+    of changes: [KeySpaceDiff.Change], in prediction: CommitReview.Prediction, of merge: TrialMerge,
+    by review: CommitReview
+  ) async throws {
+    if !changes.isEmpty, !prediction.after.isAhead, let keys: KeySpace = compilation.keySpace,
+      let rejected: CommitFacts = try await review.rejectedCommit(
+        publishedBy: keys, upTo: merge.source.resolve(merge.target.text),
+        after: prediction.before.commit)
+    {
+      surprises.append("publishes the rejected commit \(rejected.shortDescription)")
+    }
+    if let key: ConfigPath = try await review.keyThatReturns(in: changes) {
+      surprises.append("brings back a rolled-back value of \(key.text)")
+    }
+    if let refused: CommitFacts = prediction.presumedFix {
+      assumptions.append("it fixes the refusal of \(refused.commit.short)")
+    } else if changes.contains(where: { $0.new?.secret != nil }) {
+      assumptions.append("the reconciler can open its secrets")
+    }
+  }
+
+  /// Returns the owners for each commit of a declared bot or of the console. Neither owns anything.
+  private static func approvers(ofBotsIn merge: TrialMerge, on live: LiveFiles) throws -> [CommitID:
+    [String]]
+  {
+    guard let rules: Settings = readSettings(try merge.repository.tree(of: live.commit)) else {
+      return [:]
+    }
+    return try merge.commits().reduce(into: [:]) { approvers, commit in
+      let address: String = commit.author.email
+      guard rules.isBot(address) || address == GitRepository.consoleAddress else { return }
+      approvers[commit.commit] = rules.allOwners
+    }
+  }
+
+  /// Returns the changes that the merge publishes.
+  private static func changes(of prediction: CommitReview.Prediction, in history: FileHistory)
+    async throws
+    -> [KeySpaceDiff.Change]
+  {
+    guard prediction.after != prediction.before else { return [] }
+    return try await KeySpaceDiff(
+      from: history.keys(of: prediction.before) ?? .empty,
+      to: history.keys(of: prediction.after) ?? .empty
+    ).changes
+  }
+
+  /// Returns false if the merge publishes settings or permissions, such as those of a rejected commit.
+  private static func keepsRules(in prediction: CommitReview.Prediction, of history: FileHistory)
+    async throws -> Bool
+  {
+    guard prediction.after != prediction.before else { return true }
+    let old: SourceTree? = try await history.tree(of: prediction.before)
+    let new: SourceTree? = try await history.tree(of: prediction.after)
+    return [Settings.fileName, Settings.accessFileName].allSatisfy {
+      TreeChange.isSame(old?.file(at: $0), new?.file(at: $0))
+    }
+  }
+}

@@ -1,0 +1,72 @@
+import Compiler
+import RecordModel
+
+/// Stands in for `StoreValidator` in a prediction, which can neither open a secret nor read the store's roles.
+///
+/// If the reconciler has refused a commit that is valid by its files, later commits are refused as long as they have
+/// the cause.
+final class RecordedRefusals {
+  private struct Cause {
+    let commit: CommitFacts
+    let error: Diagnostic
+    let file: SourceTree.File?
+    /// The keys with the secret that the error is about; empty for other errors.
+    let secrets: [(key: ConfigPath, item: KeySpace.Item)]
+  }
+
+  /// The first parts of the codes that only a store or a secret can cause. Other records may be outdated.
+  private static let storeCodes: [String] = [
+    "secret.", "config.", "access.", "schema.", "limit.value",
+  ]
+
+  private let findings: [CommitID: [RefusalRecord.Finding]]
+  private var causes: [Cause] = []
+  /// The refused commit whose cause each later one still has.
+  private(set) var culprits: [CommitID: CommitFacts] = [:]
+
+  init(_ findings: [CommitID: [RefusalRecord.Finding]]) { self.findings = findings }
+
+  var isEmpty: Bool { findings.isEmpty }
+
+  /// The first commit that was refused for a reason that Git doesn't show.
+  var firstCommit: CommitFacts? { causes.first?.commit }
+
+  /// Returns the recorded errors that apply to a commit. Commits must be passed in the order of their branch.
+  ///
+  /// - Parameter keys: the keys of the commit, which is otherwise valid.
+  func errors(in commit: CommitFacts, with keys: KeySpace, of source: any ConfigSource) async throws
+    -> [Diagnostic]
+  {
+    let tree: SourceTree = try await source.tree(of: commit.commit)
+    if !causes.contains(where: { $0.commit.commit == commit.commit }) {
+      causes += findings[commit.commit, default: []].compactMap {
+        Self.cause(of: $0, in: commit, tree: tree, keys: keys)
+      }
+    }
+    let remaining: [Cause] = causes.filter { cause in
+      cause.secrets.isEmpty
+        ? TreeChange.isSame(cause.file, tree.file(at: cause.error.span.file))
+        : cause.secrets.contains { keys[$0.key].hasValue(of: $0.item) }
+    }
+    culprits[commit.commit] = remaining.first?.commit
+    return remaining.filter { $0.commit == remaining[0].commit }.map(\.error)
+  }
+
+  private static func cause(
+    of finding: RefusalRecord.Finding, in commit: CommitFacts, tree: SourceTree, keys: KeySpace
+  ) -> Cause? {
+    guard storeCodes.contains(where: finding.code.hasPrefix),
+      let code = DiagnosticCode(rawValue: finding.code)
+    else { return nil }
+    let start = SourcePosition(line: finding.line, column: finding.column)
+    let span = SourceSpan(file: finding.file, start: start, end: start)
+    let secrets: [(key: ConfigPath, item: KeySpace.Item)] = keys.items.filter { _, item in
+      item.secret?.value.secrets.contains { _, place in
+        place.file == span.file && place.start.line == start.line
+      } == true
+    }.map { ($0.key, $0.value) }
+    return Cause(
+      commit: commit, error: Diagnostic(code, at: span, finding.message, hint: finding.hint),
+      file: tree.file(at: finding.file), secrets: secrets)
+  }
+}
