@@ -1,6 +1,8 @@
 import ArgumentParser
 import Compiler
 import ConfigSyncClient
+import GitSource
+import Operations
 import RecordModel
 import Records
 import StoreModel
@@ -190,7 +192,31 @@ struct ShowCommand: AsyncParsableCommand {
           ?? refusal.revision
       }
     }
-    return try await client.revision(named: name, of: source, in: repository)
+    do {
+      return try await client.revision(named: name, of: source, in: repository)
+    } catch let failure as HistoryResolver.Failure {
+      guard case .notApplied(_, .pending) = failure,
+        let clone: GitRepository = try? repository.openNearest(),
+        let advice: String = try await missingStep(
+          of: id, in: clone, source: source, records: records)
+      else { throw failure }
+      throw CommandFailure(
+        CommandFailure(failure).kind,
+        printableLine("the store has no record of commit '\(name)': \(advice)"))
+    }
+  }
+
+  /// Returns the step that a commit needs to reach its sources; nil if one has it on its branch, or if that is unknown.
+  private func missingStep(
+    of commit: String, in clone: GitRepository, source: String?, records: RecordReader
+  )
+    async throws -> String?
+  {
+    let positions: [BranchPosition] = try await CommitTracker(
+      of: commit, in: source, records: records, clone: clone
+    )
+    .statuses().compactMap { BranchPosition(of: commit, for: $0, in: clone) }
+    return positions.contains(.merged) ? nil : positions.first?.advice
   }
 
   private func latestRevision(in client: ConfigClient) async throws -> Int64 {
