@@ -56,6 +56,8 @@ struct PrintedCommit: Encodable {
   var gap: String?
   /// For a revision that applied the live files after `source set`: a description for people.
   var scopeChange: String?
+  /// For a revision during a freeze: the user who applied it, and their reason.
+  var freezeOverride: CommitRecord.Override?
 
   /// Describes the value of one key.
   init(revision: Int64, origin: ChangeOrigin) {
@@ -87,6 +89,7 @@ struct PrintedCommit: Encodable {
     verified = origin.entry?.correction?.emergency?.isVerified
     rollback = origin.entry?.applied?.rollbackNote
     scopeChange = origin.entry?.applied?.scopeNote
+    freezeOverride = origin.entry?.applied?.freezeOverride
     gap = origin.entry?.applied.flatMap {
       $0.mainContribution.facts == origin.contribution?.facts ? $0.gapNote : nil
     }
@@ -146,9 +149,13 @@ struct PrintedCommit: Encodable {
     }
     let editors: String? = otherEditors?.map { "\($0.author) in \($0.commit.prefix(9))" }.joined(
       separator: " and ")
+    // The note about a rollback mentions the freeze.
+    let override: String? =
+      rollback == nil
+      ? freezeOverride.map { "applied during a freeze by \($0.by): \($0.reason)" } : nil
     let remarks: [String] = [
       request, mergedBy.map { "merged by \($0)" }, editors.map { "also edited by \($0)" }, rollback,
-      scopeChange, gap, note,
+      scopeChange, override, gap, note,
       verified == false ? "unverified name" : nil,
     ]
     .compactMap(\.self)

@@ -71,6 +71,9 @@ struct ApplyCommand: AsyncParsableCommand {
         of: source, at: rev ?? "HEAD", named: chosen.name, in: client)
       ProgressLine.show("reading the repository")
       return try await source.withLatestCommits {
+        if duringFreeze != nil, plan == nil {
+          try await cluster.confirmWaitingCommits(of: source, named: chosen.name, in: client)
+        }
         let progress = ProgressLine("applying")
         defer { progress.clear() }
         let reconciler = SourceReconciler(

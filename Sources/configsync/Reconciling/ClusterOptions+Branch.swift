@@ -8,6 +8,9 @@ import RecordModel
 import Records
 
 extension ClusterOptions {
+  /// The number of waiting commits whose authors are looked up.
+  private static let listedCommits: Int = 200
+
   /// Asks before a source that `--source` names gets the commits of another branch. Without that flag, the
   /// reconciler refuses them.
   func confirmBranch(of source: GitConfigSource, named name: String?, in client: ConfigClient)
@@ -24,6 +27,32 @@ extension ClusterOptions {
     try Confirmation(
       warning: "source \(name) of \(label) follows \(current), and this \(effect)",
       question: "Publish these commits"
+    ).ask()
+  }
+
+  /// Asks before other people's commits pass a freeze together with the latest one.
+  func confirmWaitingCommits(
+    of source: GitConfigSource, named name: String?, in client: ConfigClient
+  ) async throws {
+    // The run itself reports a commit or a record that can't be read.
+    guard let tip: CommitID = try? await source.tip(),
+      let tree: SourceTree = try? await source.tree(of: tip),
+      let live: CommitID = try? await client.records().head(
+        of: name ?? (readSettings(tree) ?? Settings()).name)?.commit,
+      (try? await source.isAncestor(live, of: tip)) == true
+    else { return }
+    var commits: [CommitFacts] = []
+    for commit in try await source.firstParents(from: tip, until: live, limit: Self.listedCommits) {
+      commits.append(try await source.facts(of: commit))
+    }
+    let others: [CommitFacts] = commits.filter {
+      $0.changeAuthor.email != commits[0].changeAuthor.email
+    }
+    guard !others.isEmpty else { return }
+    try Confirmation(
+      warning: "this also applies other people's waiting commits: "
+        + shortList(of: others.map(\.shortDescription)),
+      question: "Apply them too"
     ).ask()
   }
 
