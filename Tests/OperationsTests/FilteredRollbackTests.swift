@@ -212,8 +212,8 @@ import Testing
     return try #require(all.first { $0.name == Self.name })
   }
 
-  private func source() async throws -> RollbackPlanner.Source {
-    try await RollbackPlanner.Source(status: status(), records: RecordReader(store))
+  private func source() async throws -> StoredSource {
+    try await StoredSource(status: status(), records: RecordReader(store))
   }
 
   private func plan(_ goal: RollbackRequest.Goal) async throws -> RollbackPlanner.Decision {

@@ -11,6 +11,7 @@ package struct RemoteBranch: Sendable {
 /// Fetches and pushes with the user's own configuration and credentials.
 extension GitRepository {
   private static let transferDeadline: Duration = .seconds(120)
+  private static let historyDeadline: Duration = .seconds(900)
 
   package var hasRemote: Bool { gitLine("remote") != nil }
 
@@ -47,6 +48,16 @@ extension GitRepository {
     }
     return RemoteBranch(
       remote: remote, name: name, tip: try resolve(gitLine("rev-parse", "--verify", own) ?? own))
+  }
+
+  /// Fetches the history of a branch that a shallow clone lacks.
+  package func unshallow(branch: String, from remote: String) async throws {
+    let options: [String] = [
+      "--quiet", "--no-tags", "--no-recurse-submodules", "--no-write-fetch-head", "--unshallow",
+    ]
+    try await transfer(
+      ["fetch"] + options + ["--", remote, "refs/heads/\(branch)"],
+      to: "fetch the history of '\(branch)'", within: Self.historyDeadline)
   }
 
   /// Returns false if a branch of the repository at a location lacked a commit when it was last fetched or pushed; nil
@@ -115,10 +126,12 @@ extension GitRepository {
   }
 
   @discardableResult
-  private func transfer(_ arguments: [String], to purpose: String) async throws -> String {
+  private func transfer(
+    _ arguments: [String], to purpose: String, within deadline: Duration = transferDeadline
+  ) async throws -> String {
     let outcome: ChildProgram.Outcome = try await ChildProgram(
       purpose: purpose, name: "git", arguments: place + arguments, environment: nil,
-      deadline: GitRepository.transferDeadline
+      deadline: deadline
     ).run()
     try outcome.check(purpose)
     return String(decoding: outcome.output, as: UTF8.self)

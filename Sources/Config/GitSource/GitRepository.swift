@@ -272,7 +272,21 @@ public final class GitRepository: Sendable {
   /// Returns whether `commit` is `ancestor` or descends from it.
   public func isAncestor(_ ancestor: CommitID, of commit: CommitID) throws(GitError) -> Bool {
     if ancestor == commit { return true }
-    return try objects.withHistory { repository throws(GitError) in
+    do {
+      return try descends(commit, from: ancestor)
+    } catch {
+      // libgit2 walks past the end of a shallow clone. Git doesn't, but only its yes is certain there.
+      guard try !shallowCommits().isEmpty,
+        (try? git(
+          ["merge-base", "--is-ancestor", ancestor.text, commit.text], to: "compare commits"))
+          != nil
+      else { throw error }
+      return true
+    }
+  }
+
+  private func descends(_ commit: CommitID, from ancestor: CommitID) throws(GitError) -> Bool {
+    try objects.withHistory { repository throws(GitError) in
       var (old, new) = (git_oid(), git_oid())
       git_oid_fromstr(&old, ancestor.text)
       git_oid_fromstr(&new, commit.text)

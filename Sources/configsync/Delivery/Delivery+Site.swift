@@ -19,6 +19,8 @@ extension Delivery {
     let clone: TemporaryClone?
     /// True if the commit goes to a remote, and not to the current branch.
     let publishes: Bool
+    /// True if the only source of the repository is that of `configsync dev`, which doesn't count for a remote.
+    let hasIgnoredDev: Bool
   }
 
   /// The facts about the commit that help to find its source.
@@ -28,6 +30,8 @@ extension Delivery {
     var key: ConfigPath?
     /// True if the command fails without an answer of the cluster. It always does outside a clone.
     var needsCluster: Bool = false
+    /// True if the command's argument has a meaning only in a cluster, as a revision has.
+    var isRelativeToStore: Bool = false
     /// True if the command's argument has a meaning only in the current clone.
     var isRelativeToHead: Bool = false
     /// See `SourceSearch.isRestore`.
@@ -43,6 +47,7 @@ extension Delivery {
     fileprivate let temporary: TemporaryClone?
     fileprivate let isCloneFollowed: Bool
     fileprivate let isRelativeToHead: Bool
+    fileprivate let hasIgnoredDev: Bool
   }
 
   private typealias Match = (sources: [SourceStatus], isCloneFollowed: Bool)
@@ -65,10 +70,14 @@ extension Delivery {
     search.clone =
       try clone?.repository
       ?? (repo == "." || bypassesGit
-        ? try? currentClone() : GitRepository(repo, directory: path ?? .root))
+        ? try? GitRepository.nearest(to: repo, path: path)
+        : GitRepository.nearest(to: repo, path: path))
     search.branch = branch ?? (clone == nil ? search.clone?.upstreamBranch : "HEAD")
     let clues: Clues = try clues(search.clone)
-    let match: Match = try await find(search, by: clues)
+    let answer: Match? = try await find(search, by: clues)
+    let real: Match? = try withoutDev(answer, for: clues)
+    if real == nil { try requireBranchOfNamedSource(in: search.clone) }
+    let match: Match = real ?? ([], false)
     let status: SourceStatus? = match.sources.count == 1 ? match.sources[0] : nil
     // A commit for the current branch needs no source, only a directory.
     guard
@@ -91,7 +100,7 @@ extension Delivery {
     return Resolution(
       status: status, repository: search.clone, temporary: clone,
       isCloneFollowed: match.isCloneFollowed,
-      isRelativeToHead: clues.isRelativeToHead)
+      isRelativeToHead: clues.isRelativeToHead, hasIgnoredDev: answer != nil && real == nil)
   }
 
   /// Opens the source's repository, and clones it if the user's clone is of another one.
@@ -112,24 +121,8 @@ extension Delivery {
     return Site(
       status: status, repository: repository, location: location, clone: clone,
       publishes: flags.namesRemote && (location == repo || repository.isBare)
-        || prefersRemote && repository.hasRemote && !repository.isPolled(by: status))
-  }
-
-  /// Opens the clone around the working directory, at the nearest directory with a configsync.yaml.
-  func currentClone() throws -> GitRepository {
-    let (repo, path) = (flags.repo, flags.path)
-    let root = try GitRepository(repo, directory: path ?? .root)
-    guard path == nil, repo == ".", let top: String = root.workingDirectory else { return root }
-    var names: [Substring] = FileManager.default.currentDirectoryPath.dropFirst(top.count).split(
-      separator: "/")
-    while !names.isEmpty,
-      !FileManager.default.fileExists(
-        atPath: "\(top)/\(names.joined(separator: "/"))/\(Settings.fileName)")
-    {
-      names.removeLast()
-    }
-    return try GitRepository(
-      repo, directory: SourceDirectory(names.joined(separator: "/")) ?? .root)
+        || prefersRemote && repository.hasRemote && !repository.isPolled(by: status),
+      hasIgnoredDev: found.hasIgnoredDev)
   }
 
   private func temporaryClone(of url: String) async throws -> TemporaryClone? {
@@ -143,8 +136,39 @@ extension Delivery {
       directory: flags.path ?? .root)
   }
 
+  /// Returns nil if a commit for a remote has only `configsync dev` as its source.
+  private func withoutDev(_ match: Match?, for clues: Clues) throws -> Match? {
+    guard flags.namesRemote, let match, match.sources.contains(where: \.followsCheckout) else {
+      return match
+    }
+    let others: [SourceStatus] = match.sources.filter { !$0.followsCheckout }
+    guard others.isEmpty else { return (others, match.isCloneFollowed) }
+    guard !clues.isRelativeToStore else {
+      throw CommandFailure(
+        .unknown,
+        "nothing was written: the cluster is 'configsync dev', whose revisions are not those of the remote's branch. "
+          + "Name a commit, or choose the real cluster with --context or --endpoints")
+    }
+    printError("configsync: note: ignoring 'configsync dev', which follows only this checkout")
+    return nil
+  }
+
+  /// Only the cluster knows which branch and directory a source's name stands for.
+  private func requireBranchOfNamedSource(in clone: GitRepository?) throws {
+    guard let source: String = flags.sourceName, flags.branch == nil, prefersRemote,
+      (clone.flatMap { try? $0.tree(of: $0.resolve()) }.flatMap(readSettings)?.name
+        ?? Settings().name) != source
+    else { return }
+    throw CommandFailure(
+      .unknown,
+      "the cluster does not respond, so the branch of source '\(source)' is unknown; name it with --branch"
+    )
+  }
+
   /// Asks the cluster. A commit can do without it, since it may be meant to repair the cluster.
-  private func find(_ start: SourceSearch, by clues: Clues) async throws -> Match {
+  ///
+  /// - Returns: nil if the cluster does not respond.
+  private func find(_ start: SourceSearch, by clues: Clues) async throws -> Match? {
     var search: SourceSearch = start
     search.name = flags.sourceName
     search.ignoresOtherClone = bypassesGit
@@ -179,24 +203,6 @@ extension Delivery {
       defer { group.cancelAll() }
       return await group.next().flatMap { $0 }
     }
-    // Only the cluster knows which branch and directory a source's name stands for.
-    if answer == nil, let source: String = flags.sourceName, flags.branch == nil, prefersRemote,
-      (search.clone.flatMap { try? $0.tree(of: $0.resolve()) }.flatMap(readSettings)?.name
-        ?? Settings().name) != source
-    {
-      throw CommandFailure(
-        .unknown,
-        "the cluster does not respond, so the branch of source '\(source)' is unknown; name it with --branch"
-      )
-    }
-    return try answer?.get() ?? ([], false)
-  }
-}
-
-extension GitRepository {
-  /// Returns true if a source's reconciler reads this very clone.
-  func isPolled(by source: SourceStatus?) -> Bool {
-    guard let followed: String = source?.repository, let workingDirectory else { return false }
-    return followed.split(separator: "/") == workingDirectory.split(separator: "/")
+    return try answer?.get()
   }
 }

@@ -21,6 +21,8 @@ struct Delivery: Sendable {
   let prefersRemote: Bool
   /// False if a pull request's branch is pushed even though the provider's API fails, as an incident calls for.
   var requiresProvider: Bool = false
+  /// True if a branch other than the remote's default one must be named, unless the cluster names it.
+  var guessesNoBranch: Bool = false
   /// True if the command writes to the store, and needs no repository.
   var bypassesGit: Bool = false
   /// A sentence for the error that the remote can't be reached.

@@ -14,13 +14,14 @@ extension RollbackCommand {
 
   func rollBack(_ request: RollbackRequest, at site: Delivery.Site) async throws {
     let repository: GitRepository = site.repository
-    let remote: Delivery.Destination? =
+    let remote: DeliveryBranch? =
       site.publishes ? try await delivery.destination(at: site) : nil
+    try await remote?.completeHistory()
     if remote == nil, !dryRun { try repository.checkCleanWorkingTree() }
     let tip: CommitID = try remote?.tip ?? repository.resolve()
     if site.clone == nil, !force { try checkHead(of: repository, isNotBehind: tip) }
     var decision: RollbackPlanner.Decision = try await decide(
-      request, at: site, onto: tip, branch: remote?.branch)
+      request, at: site, onto: tip, branch: remote?.name)
     let coverage: ChangeCoverage? = await delivery.coverage(of: decision.sharedKeys, at: site)
     decision.preview.warnings += [coverage?.warning].compactMap(\.self)
     let facts: CommitFacts = try repository.facts(of: decision.commit)
@@ -35,7 +36,7 @@ extension RollbackCommand {
     if decision.isNew {
       let action: String =
         remote.map {
-          flags.pullRequest == nil ? "Push this to '\($0.branch)'" : "Open a pull request"
+          flags.pullRequest == nil ? "Push this to '\($0.name)'" : "Open a pull request"
         }
         ?? "Commit this"
       try confirm(
@@ -64,23 +65,22 @@ extension RollbackCommand {
 
   /// Pushes a rollback. If another push comes first, it is planned again, and must change the same values.
   private func push(
-    _ shown: RollbackPlanner.Decision, for request: RollbackRequest, to first: Delivery.Destination,
+    _ shown: RollbackPlanner.Decision, for request: RollbackRequest, to first: DeliveryBranch,
     at site: Delivery.Site
   ) async throws -> RollbackPlanner.Decision {
     var decision: RollbackPlanner.Decision = shown
-    var remote: Delivery.Destination = first
+    var remote: DeliveryBranch = first
     for _ in 0..<Self.pushAttempts {
       guard decision.isNew,
-        let moved: Delivery.Destination = try await delivery.push(
-          decision.commit, to: remote, at: site)
+        let moved: DeliveryBranch = try await delivery.push(decision.commit, to: remote)
       else { return decision }
       remote = moved
-      decision = try await decide(request, at: site, onto: moved.tip, branch: moved.branch)
+      decision = try await decide(request, at: site, onto: moved.tip, branch: moved.name)
       guard decision.isSameRollback(as: shown) else { break }
     }
     throw CommandFailure(
       .unknown,
-      "nothing was pushed, because '\(printableLine(remote.branch))' has changed since the preview. Repeat the command"
+      "nothing was pushed, because '\(printableLine(remote.name))' has changed since the preview. Repeat the command"
     )
   }
 
@@ -90,7 +90,7 @@ extension RollbackCommand {
     -> RollbackPlanner.Decision
   {
     let repository: GitRepository = site.repository
-    let plan: @Sendable (RollbackPlanner.Source?) async throws -> RollbackPlanner.Decision = {
+    let plan: @Sendable (StoredSource?) async throws -> RollbackPlanner.Decision = {
       source in
       var planner = RollbackPlanner(for: request, of: source, in: repository, clock: .system)
       if let branch { planner.branchLabel = "the remote's branch '\(branch)'" }
@@ -106,7 +106,7 @@ extension RollbackCommand {
       if let status: SourceStatus = site.status {
         try await cluster.withClient {
           try await plan(
-            RollbackPlanner.Source(
+            StoredSource(
               status: status, records: $0.records(), store: EtcdConfigTarget($0)))
         }
       } else {

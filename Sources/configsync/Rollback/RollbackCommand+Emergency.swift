@@ -34,7 +34,7 @@ extension RollbackCommand {
   ) async throws {
     let store = EtcdConfigTarget(client)
     let rollback = try await EmergencyRollback(
-      for: request, of: RollbackPlanner.Source(status: status, records: client.records()),
+      for: request, of: StoredSource(status: status, records: client.records()),
       clone: clone, reading: { try await store.items(under: $0, at: $1) })
     var report = RollbackReport(source: status.name, preview: rollback.preview, form: form)
     if rollback.hold != nil {

@@ -49,24 +49,31 @@ extension RollbackCommand {
       status?.emergency != nil && decision.wasLive && decision.preview.changesNothing
       && report.pushed
     let isLive: Bool = fate.revision != nil || isRestored
-    if let status, isLive { try await verify(decision, in: status, report: &report) }
+    var check: LiveCheck.Result = .unconfirmed
+    if let status, isLive { check = try await verify(decision, in: status, report: &report) }
     if wait, isLive { try await follow(decision, in: peers, report: &report) }
     report.isLive = isLive
-    if fate.revision == nil, isRestored {
-      return try report.finish(Self.summary(ofRestoredValuesWith: fate))
+    if let revision: Int64 = fate.revision {
+      return try report.finish(check.summary(appliedAt: revision))
     }
-    if status?.mode != .suspended,
-      let reason: String = decision.preview.waits.first?.reason,
-      progress.canGoLive, pullRequest == nil
-    {
-      try report.finish("not live yet: " + reason)
-    } else {
-      try report.finish(
-        decision.isStaged || fate != .pending ? progress.summary(atGate: fate) : progress.summary)
-    }
+    if isRestored { return try report.finish(Self.summary(ofRestoredValuesWith: fate)) }
+    try report.finish(summary(of: decision, with: fate, in: status, progress: progress))
     // A released script may run in a terminal, and keeps its exit code.
     guard waits, !report.isLive, wait || !namesDelivery else { return }
     throw CommandFailure(isOverdue || status == nil ? .unknown : .no, "")
+  }
+
+  /// Returns the last line for a rollback that is not live.
+  private func summary(
+    of decision: RollbackPlanner.Decision, with fate: CommitFate, in status: SourceStatus?,
+    progress: DeliveryProgress
+  ) -> String {
+    if status?.mode != .suspended, let reason: String = decision.preview.waits.first?.reason,
+      progress.canGoLive, flags.pullRequest == nil
+    {
+      return "not live yet: " + reason
+    }
+    return decision.isStaged || fate != .pending ? progress.summary(atGate: fate) : progress.summary
   }
 
   /// Ends the report of a rollback that has nothing left to change.
@@ -74,9 +81,9 @@ extension RollbackCommand {
     _ decision: RollbackPlanner.Decision, isLiveIn status: SourceStatus, and peers: [SourceStatus],
     report: inout RollbackReport
   ) async throws {
-    try await verify(decision, in: status, report: &report)
+    let check: LiveCheck.Result = try await verify(decision, in: status, report: &report)
     if flags.wait { try await follow(decision, in: peers, report: &report) }
-    try report.finishUnchanged("live: the store has these values already")
+    try report.finishUnchanged(check.summary(appliedAt: nil))
   }
 
   /// Ends the command unless a rollback that is live in its own source also goes live in others.
@@ -120,7 +127,7 @@ extension RollbackCommand {
     var needing: [SourceStatus] = []
     for peer in peers {
       let isSpared: Bool = try await cluster.withClient { client in
-        try await RollbackPlanner.Source(
+        try await StoredSource(
           status: peer, records: client.records(), store: EtcdConfigTarget(client)
         ).isSpared(by: decision)
       }
@@ -139,15 +146,15 @@ extension RollbackCommand {
   /// Ends the command unless the store has the rollback's values.
   private func verify(
     _ decision: RollbackPlanner.Decision, in status: SourceStatus, report: inout RollbackReport
-  ) async throws {
+  ) async throws -> LiveCheck.Result {
     let applied: Int64? = report.revision
-    let doubt: String? = try await cluster.withClient { client in
-      try await RollbackPlanner.Source(
+    let check: LiveCheck.Result = try await cluster.withClient { client in
+      try await StoredSource(
         status: status, records: client.records(), store: EtcdConfigTarget(client)
       )
-      .doubt(about: decision, appliedAt: applied)
+      .confirm(decision, appliedAt: applied)
     }
-    guard let doubt else { return }
+    guard let doubt: String = check.doubt else { return check }
     report.revision = nil
     try report.finish(
       "not live: \(decision.preview.manualStep.map { doubt + ". " + $0 } ?? doubt + "; see 'configsync status'")"

@@ -122,7 +122,8 @@ struct RollbackCommand: AsyncParsableCommand {
 
   private func clues(in clone: GitRepository?) throws -> Delivery.Clues {
     var clues = Delivery.Clues(
-      needsCluster: true, isRelativeToHead: name?.hasPrefix("HEAD") == true, isRestore: to != nil)
+      needsCluster: true, isRelativeToStore: true,
+      isRelativeToHead: name?.hasPrefix("HEAD") == true, isRestore: to != nil)
     switch try request(in: clone).point {
     case .revision(let number): clues.revision = number
     case .time, nil: break
@@ -130,6 +131,7 @@ struct RollbackCommand: AsyncParsableCommand {
       // A clone that is behind gets the commit only with the fetch.
       clues.commit = try? clone?.resolve(name)
       clues.needsCluster = withWaiting
+      clues.isRelativeToStore = false
     }
     return clues
   }

@@ -15,7 +15,8 @@ struct SetCommand: AsyncParsableCommand {
 
       With --push or --pull-request, the edit becomes a commit on top of the remote's branch instead.
 
-      Exits with 1, and writes nothing, if the result is invalid or would change other keys.
+      Exits with 1, and writes nothing, if the result is invalid, would change other keys, \
+      or would publish a rejected commit.
 
       Examples:
         configsync set staging/orders/timeout 2
@@ -59,7 +60,7 @@ struct SetCommand: AsyncParsableCommand {
   var delivery: Delivery {
     Delivery(
       noun: "change", flags: flags, git: git, cluster: cluster, prefersRemote: flags.namesRemote,
-      requiresProvider: true)
+      requiresProvider: true, guessesNoBranch: true)
   }
 
   var request: KeyRequest {

@@ -1,5 +1,6 @@
 import Compiler
 import GitSource
+import Operations
 import RecordModel
 import Records
 
@@ -27,7 +28,7 @@ struct SetReport {
     let message: String
   }
 
-  private let edit: KeyEdit
+  let edit: KeyEdit
   private let directory: SourceDirectory
   private let form: OutputOptions
   private let style: HumanRenderer.Style
@@ -37,9 +38,10 @@ struct SetReport {
   var pushedTo: String?
   var pullRequest: String?
   /// The revision at which the change went live; nil if it has not.
-  var revision: Int64?
+  private(set) var revision: Int64?
   /// Nil if no source was found for the change.
   var coverage: ChangeCoverage?
+  var forecasts: [ChangeForecast] = []
 
   init(
     _ edit: KeyEdit, in directory: SourceDirectory, form: OutputOptions, style: HumanRenderer.Style
@@ -56,7 +58,7 @@ struct SetReport {
     let diff: KeySpaceDiff = edit.diff
     return diff.visible(
       given: (edit.before.diagnostics, edit.after.diagnostics),
-      declassified: Declassification(in: diff))
+      declassified: Declassification(in: diff)) + forecasts.flatMap(\.carried).uniqued(by: \.key)
   }
 
   /// The warnings that the edit adds.
@@ -66,7 +68,7 @@ struct SetReport {
       $0.severity == .warning && !known.contains($0.span.file + $0.message)
     }
     .map { "\(text(of: $0.span)): \($0.message) [\($0.code.rawValue)]" } + edit.warnings
-      + [coverage?.warning].compactMap(\.self)
+      + [coverage?.warning].compactMap(\.self) + forecasts.flatMap(\.warnings).uniqued(by: \.self)
   }
 
   func printChanges() {
@@ -84,6 +86,16 @@ struct SetReport {
     for warning in warnings { print("warning: " + printableLine(warning)) }
     if let pushedTo, let commit { print("pushed \(commit.short) to '\(printableLine(pushedTo))'") }
     if pullRequest != nil, commit == nil { print("a pull request for this change is open already") }
+  }
+
+  /// Ends the report of a change whose commit was applied.
+  mutating func finish(_ check: LiveCheck.Result, appliedAt applied: Int64?, remark: String = "")
+    throws
+  {
+    revision = check.doubt == nil ? applied : nil
+    let advice: String =
+      check.doubt == nil ? "" : "; 'configsync history KEY' shows who changed them"
+    try finish(check.summary(appliedAt: applied) + advice + remark)
   }
 
   /// - Parameter message: the last line, which says what is left to do.

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # tier: integration
 # needs: namespaces
+# timed: `wait` must read the source within its timeout of 5 s
 # `dev` serves the commit that is checked out, and needs no key for that.
 [ -n "${IS_ISOLATED:-}" ] || IS_ISOLATED=1 exec unshare -rn bash "$0" "$@"
 ip link set lo up
@@ -28,10 +29,25 @@ logs dev subject=Amended
 echo 'pool: [' >staging/api.yaml && commit
 logs dev 'pool: ['
 git switch -q main
-eventually has /staging/api/pool 1
+# An earlier commit counts only once it is served again.
+says 0 'the store has' configsync wait HEAD --timeout "${PATIENCE:-240}"
+has /staging/api/pool 1
+says 2 "follows 'main', which doesn't contain" configsync wait try~ --timeout 5
 git switch -q --detach try~
-eventually has /staging/api/pool 3
+says 0 'the store has' configsync wait main --timeout "${PATIENCE:-240}"
+has /staging/api/pool 3
 same "$(grep -cE "omitted|configsync.member" "$work/dev.log")" 1
+
+# A commit for the remote doesn't take `dev` for the cluster.
+git init -q --bare -b main "$work/origin.git"
+git switch -qc feature && git remote add origin "$work/origin.git" && git push -qu origin main feature
+for command in 'set staging/api/pool 4' 'rollback HEAD'; do
+  # shellcheck disable=SC2086 # The command has several words.
+  says 2 '--branch main or --branch feature' configsync $command --push --wait
+done
+says 2 "'configsync dev', whose revisions" configsync rollback "$(revision_of /staging/api/pool)" --push
+same "$(git -C "$work/origin.git" rev-parse feature)" "$(git rev-parse HEAD)"
+says 2 'not confirmed' configsync set staging/web/pool 4 --push --wait --branch feature
 
 ends dev 0 TERM
 start --branch main --secret-key "$key"

@@ -22,7 +22,7 @@ extension Team {
   /// Plans a rollback by the on-call engineer, who owns nothing.
   @discardableResult
   func plan(_ goal: RollbackRequest.Goal) async throws -> RollbackPlanner.Decision {
-    let source = try await RollbackPlanner.Source(status: status(), records: records)
+    let source = try await StoredSource(status: status(), records: records)
     return try await RollbackPlanner(
       for: RollbackRequest(goal), of: source, in: repository(), clock: clock
     )
@@ -43,7 +43,7 @@ extension Team {
     do {
       return try await Proposal(
         order, requiringSignatures: false,
-        of: RollbackPlanner.Source(status: status, records: records), in: repository(),
+        of: StoredSource(status: status, records: records), in: repository(),
         CompileCache()
       ).changed.map(\.text)
     } catch is OperationError {
@@ -52,7 +52,7 @@ extension Team {
   }
 
   func rollBackInEmergency(_ goal: RollbackRequest.Goal) async throws {
-    let source = try await RollbackPlanner.Source(status: status(), records: records)
+    let source = try await StoredSource(status: status(), records: records)
     let rollback = try await EmergencyRollback(
       for: RollbackRequest(goal), of: source, reading: { [store] in store.items(under: $0, at: $1) }
     )

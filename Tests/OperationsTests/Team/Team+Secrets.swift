@@ -33,7 +33,7 @@ extension Team {
       try commit("Hide the password" + Self.trailer)
       try await requireHidden()
       try #require(values()["/\(file)/url"] == (text.isEmpty ? nil : Plaintext.redacted))
-      let source = try await RollbackPlanner.Source(status: status(), records: records)
+      let source = try await StoredSource(status: status(), records: records)
       let rollback = try await EmergencyRollback(
         for: RollbackRequest(.undoLatest), of: source,
         reading: { [store] in store.items(under: $0, at: $1) })

@@ -78,6 +78,11 @@ package struct KeyEdit: Sendable {
     KeySpaceDiff(from: before.knownKeys ?? .empty, to: after.keySpace ?? before.knownKeys ?? .empty)
   }
 
+  /// The changed keys and, for a document, its changed fields.
+  package var changedFields: [ConfigPath] {
+    (after.keySpace ?? .empty).changedFields(since: before.knownKeys ?? .empty)
+  }
+
   /// Returns the commit message. It has no values, since people who may not read the keys can see it.
   package func message(reason: String?) -> String {
     let changed: [String] = diff.changes.map { oneLine($0.key.text) }
@@ -100,7 +105,7 @@ package struct KeyEdit: Sendable {
 
   /// Bytes that are equal for two edits exactly if they give the same keys the same values.
   package var purpose: [UInt8] {
-    (after.keySpace ?? .empty).changedFields(since: before.knownKeys ?? .empty).flatMap { key in
+    changedFields.flatMap { key in
       Array(key.text.utf8) + [0]
         + (after.keySpace?.value(at: key)?.canonicalJSON(nulls: .kept) ?? []) + [0]
     }

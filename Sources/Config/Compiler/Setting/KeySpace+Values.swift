@@ -23,8 +23,18 @@ extension KeySpace {
       isList ? .sequence(members.map(\.value)) : .map(members), at: members[0].keySpan)
   }
 
+  /// Returns true if a document's stored bytes have the same value for one of its fields.
+  package func agrees(on field: ConfigPath, withDocument bytes: [UInt8]) -> Bool {
+    guard let holder: ConfigPath = holder(of: field) else { return false }
+    let stored: ConfigValue? = field.names(below: holder).reduce(ConfigValue(json: bytes)) {
+      $0?[$1]
+    }
+    guard let wanted: ConfigValue = value(at: field) else { return stored == nil }
+    return stored?.hasContent(of: wanted) == true
+  }
+
   /// Returns the published key that is `key` or lies above it.
-  func holder(of key: ConfigPath) -> ConfigPath? {
+  package func holder(of key: ConfigPath) -> ConfigPath? {
     sequence(first: key, next: \.parent).first { self[$0] != nil }
   }
 

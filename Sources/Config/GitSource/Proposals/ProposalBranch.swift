@@ -25,4 +25,9 @@ package struct ProposalBranch: Sendable {
         && $0.branch?.hasSuffix(suffix) == true
     }
   }
+
+  /// Returns true if a pull request of `duplicate(among:)` still has the commit that its branch was created with.
+  package static func isUntouched(_ request: OpenPullRequest) -> Bool {
+    request.branch?.hasPrefix("configsync/" + request.head.short) == true
+  }
 }

@@ -43,8 +43,6 @@ package struct DeliveryProgress {
     let skip: String =
       "run 'configsync rollout promote \(name) --skip --source \(source?.name ?? "NAME") --reason TEXT'"
     switch fate {
-    case .live(let revision), .superseded(let revision):
-      return "live: applied as revision \(revision)"
     case .queued:
       return
         "not live yet: the rollback waits behind another commit's rollout. To apply it now, \(skip)"

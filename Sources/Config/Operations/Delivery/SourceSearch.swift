@@ -81,6 +81,10 @@ package struct SourceSearch: Sendable {
   package func isFollowed(by source: SourceStatus, in records: RecordReader) async throws -> Bool {
     guard let clone else { return false }
     if let head = source.head, try clone.holds(head.commit) { return true }
+    // A shallow clone may have none of the applied commits.
+    if try !clone.shallowCommits().isEmpty, source.repository.flatMap(clone.remote(at:)) != nil {
+      return true
+    }
     let history = DirectoryHistory(of: try GitRepository(clone.path, directory: source.directory))
     let names: [String] = ["origin/" + (source.branch ?? "HEAD"), source.branch ?? "HEAD", "HEAD"]
     // A shallow clone ends early, and another repository may lack the directory.

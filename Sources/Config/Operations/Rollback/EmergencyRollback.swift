@@ -33,7 +33,7 @@ package struct EmergencyRollback: Sendable {
   /// - Parameter clone: the user's, to resolve names and to compile values that a restore has lost.
   /// - Throws: `OperationError`, or the store's error.
   package init(
-    for request: RollbackRequest, of source: RollbackPlanner.Source,
+    for request: RollbackRequest, of source: StoredSource,
     clone: GitRepository? = nil, reading read: @escaping Reader
   ) async throws {
     status = source.status
@@ -68,10 +68,8 @@ package struct EmergencyRollback: Sendable {
     let kept: [SourceTimeline.State] = later.dropLast(undone.count)
     (changes, marks) = try await history.changes(undoing: undone, keeping: kept)
     if target.undone == nil {
-      let written = Set(changes.map(\.key))
-      let manual: [StoredChange] = try await history.manualWrites(
-        since: target.restored.revision, of: source)
-      preview.note(drifted: manual.filter { !written.contains($0.key) }.map(\.name))
+      try await noteReach(
+        ofRestoring: target.restored.revision, undoing: undone, in: history, of: source)
     } else {
       if lost == nil {
         try await checkScope(of: commit, at: planned.revision + 1, in: source.records)
@@ -132,7 +130,7 @@ package struct EmergencyRollback: Sendable {
 
   /// Plans to undo a source's only change, if it has replaced existing keys, as in a handover.
   private mutating func planTakeover(
-    at revision: Int64?, of source: RollbackPlanner.Source, in reader: TimelineReader,
+    at revision: Int64?, of source: StoredSource, in reader: TimelineReader,
     reading read: @escaping Reader
   ) async throws -> Bool {
     guard let first: SourceTimeline.State = try await reader.first(where: \.changesKeys),
@@ -191,7 +189,7 @@ package struct EmergencyRollback: Sendable {
   }
 
   private mutating func noteSecrets(
-    since revision: Int64, of source: RollbackPlanner.Source, for request: RollbackRequest
+    since revision: Int64, of source: StoredSource, for request: RollbackRequest
   ) async throws {
     let secrets: [StoredChange] = changes.filter { $0.new?.secrecy ?? .plain != .plain }
     let commits: [ConfigPath: CommitID] = try await source.firstChanges(
@@ -202,6 +200,17 @@ package struct EmergencyRollback: Sendable {
           key: $0.name, commit: commits[ConfigPath(key: $0.name)], isReplaced: $0.old != nil)
       },
       for: request)
+  }
+
+  /// Names the manual writes that a restore leaves, and the commits that it undoes.
+  private mutating func noteReach(
+    ofRestoring revision: Int64, undoing undone: [SourceTimeline.State], in history: StoredHistory,
+    of source: StoredSource
+  ) async throws {
+    let written = Set(changes.map(\.key))
+    let manual: [StoredChange] = try await history.manualWrites(since: revision, of: source)
+    preview.note(drifted: manual.filter { !written.contains($0.key) }.map(\.name))
+    preview.warnings += try await source.warnings(aboutUndoing: undone, besides: [])
   }
 
   /// Only Git can take one of several commits out of a revision.
@@ -224,7 +233,7 @@ package struct EmergencyRollback: Sendable {
       "this undoes all commits of revision \(revision): "
         + shortList(
           of:
-            record.contributions.map { "\($0.facts.commit.short) by \($0.facts.changeAuthor.name)" }
+            record.contributions.map(\.facts.shortDescription)
         ))
   }
 

@@ -19,7 +19,7 @@ struct LostState {
   /// - Throws: `OperationError` if the clone can't supply the values.
   static func find(
     for target: RollbackTarget, of request: RollbackRequest, named: String?,
-    in clone: GitRepository?, of source: RollbackPlanner.Source
+    in clone: GitRepository?, of source: StoredSource
   ) async throws -> LostState? {
     let catchUp: SourceTimeline.State = target.undone ?? target.restored
     let isNamed: (CommitID) -> Bool = { named.map($0.text.hasPrefix) == true }

@@ -148,25 +148,6 @@ package struct Rollback {
       + "values that are rolled back"
   }
 
-  /// Returns a rejected commit after `live` with a change that this rollback would make live.
-  func carried(of rejected: Set<CommitID>, after live: CommitID) throws -> CommitID? {
-    func keys(of commit: CommitID) throws -> KeySpace? {
-      compileValues(try repository.tree(of: commit), cache: cache).keySpace
-    }
-    guard !rejected.isEmpty, try repository.isAncestor(live, of: parent) else { return nil }
-    return try repository.firstParents(from: parent, until: live).filter(rejected.contains).first {
-      commit in
-      guard try !repository.isAncestor(commit, of: live), let now: KeySpace = try keys(of: live),
-        let result: KeySpace = compileValues(files, cache: cache).keySpace,
-        let new: KeySpace = try keys(of: commit)
-      else { return false }
-      let old: KeySpace = try repository.facts(of: commit).parents.first.flatMap(keys) ?? now
-      return KeySpaceDiff(from: old, to: new).changes.contains {
-        ValueEdit($0).separates(result.part(at: $0.key), from: now.part(at: $0.key))
-      }
-    }
-  }
-
   private static func tree(of files: LiveFiles, in repository: GitRepository, cache: CompileCache)
     async throws -> SourceTree
   {

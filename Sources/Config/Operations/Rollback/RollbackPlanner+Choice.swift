@@ -16,6 +16,8 @@ extension RollbackPlanner {
     var restoredRevision: Int64?
     /// The last revision whose changes all are part of the restored state.
     var lastSharedRevision: Int64?
+    /// The revisions that are undone as a whole; nil if only a commit of one is.
+    var undoneRevisions: ClosedRange<Int64>?
   }
 
   /// Asks the timeline what the request means. Git's parents decide only for a commit without a
@@ -121,7 +123,7 @@ extension RollbackPlanner {
 
   /// Refuses a commit inside a revision if it has a value that was live neither before nor with that revision.
   private func checkValuesWereLive(
-    of commit: CommitID, in state: SourceTimeline.State, of source: Source
+    of commit: CommitID, in state: SourceTimeline.State, of source: StoredSource
   ) async throws {
     guard let wanted: KeySpace = try await history.keys(of: LiveFiles(commit)),
       let after: KeySpace = try await history.keys(of: state.files),
@@ -148,11 +150,14 @@ extension RollbackPlanner {
       goal: target.undone.map { .revert($0.files, previous: restored) } ?? .restore(restored),
       commit: (target.undone ?? target.restored).commit, wasLive: true,
       restoredRevision: target.undone == nil ? target.restored.revision : nil,
-      lastSharedRevision: target.restored.revision)
+      lastSharedRevision: target.restored.revision,
+      undoneRevisions: target.undone.map { $0.revision...$0.revision }
+        ?? (target.restored.revision + 1)...Int64.max)
   }
 
   /// Returns the state with which a commit went live; nil if it has not.
-  private func firstState(with commit: CommitID, of source: Source) async throws -> SourceTimeline
+  private func firstState(with commit: CommitID, of source: StoredSource) async throws
+    -> SourceTimeline
     .State?
   {
     let nearest: CommitID =

@@ -39,9 +39,7 @@ extension RollbackPlanner {
     let git = GitConfigSource(repository)
     let commit: CommitID = try await git.resolve(decision.commit.text)
     let parent: CommitID = decision.isNew ? try await git.resolve(commit.text + "^") : commit
-    var review = CommitReview(of: git, cache: cache, cut: try repository.shallowCommits())
-    review.requiresSignatures = requiresSignatures
-    review.rejections = try await rejections()
+    let review: CommitReview = try await review()
     let known: LiveFiles? = try liveFiles(below: parent)
     let live: LiveFiles =
       if let known { known } else { try await review.liveFiles(at: parent) ?? LiveFiles(parent) }
@@ -70,9 +68,7 @@ extension RollbackPlanner {
       preview(&decision, goingFirst: result, after: before)
     }
     // Without the store, it is unknown which values were live recently.
-    let forecast: CommitReview.Forecast = try await review.forecast(
-      of: commit, after: live, history: past, clock: clock
-    ) {
+    let forecast: CommitReview.Forecast = try await review.forecast(of: commit, after: live) {
       known == nil ? nil : source?.status.rollout?.record.settings ?? $0
     }
     decision.isIsolated = forecast.isIsolated
@@ -123,10 +119,10 @@ extension RollbackPlanner {
     decision.preview.compare(live, with: result)
     decision.keys = result.keySpace
     let others: [String] = (decision.preview.changes ?? []).filter { !own.contains($0) }.map(\.key)
-    guard !others.isEmpty else { return }
-    decision.preview.warnings.append(
-      "commits that are not live yet go live with the rollback, and change " + shortList(of: others)
-    )
+    guard let warning: String = ChangeForecast.warning(about: others, releasedBy: "rollback") else {
+      return
+    }
+    decision.preview.warnings.append(warning)
   }
 
   private func preview(

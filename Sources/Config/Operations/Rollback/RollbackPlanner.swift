@@ -9,7 +9,7 @@ import Records
 package struct RollbackPlanner {
   let request: RollbackRequest
   /// Nil if the cluster does not respond or has no such source. Git's ancestry then stands in.
-  let source: Source?
+  let source: StoredSource?
   let repository: GitRepository
   let clock: ReconcilerClock
   let cache: CompileCache
@@ -19,7 +19,7 @@ package struct RollbackPlanner {
   package var requiresSignatures: Bool = false
 
   package init(
-    for request: RollbackRequest, of source: Source?, in repository: GitRepository,
+    for request: RollbackRequest, of source: StoredSource?, in repository: GitRepository,
     clock: ReconcilerClock, cache: CompileCache = CompileCache()
   ) {
     self.request = request
@@ -81,6 +81,7 @@ package struct RollbackPlanner {
     }
     decision.commit = try await write(rollback.tree, message(of: rollback, approving: approvals))
     decision.isNew = true
+    decision.preview.warnings += try await bystanders(of: choice, in: decision.commit)
     if !request.isRestore, !rollback.changesNothing {
       decision.change = LiveFiles.Rollback(commit: decision.commit, parent: tip)
     }
@@ -92,6 +93,22 @@ package struct RollbackPlanner {
       try await source?.checkTransaction(of: decision.ownKeys.count)
     }
     return decision
+  }
+
+  /// Returns a warning if the rollback undoes commits of anyone but its own author and that of the named commit.
+  private func bystanders(of choice: Choice, in rollback: CommitID) async throws -> [String] {
+    guard let source, let range: ClosedRange<Int64> = choice.undoneRevisions else { return [] }
+    let reader: TimelineReader = source.timeline(through: range.upperBound)
+    _ = try await reader.state(at: range.lowerBound)
+    var known: [String] = [try repository.facts(of: rollback).author.email]
+    if !request.isRestore,
+      let record: CommitRecord = try await source.records.entries(at: [range.lowerBound])[
+        range.lowerBound]?.applied
+    {
+      known.append(record.mainContribution.facts.changeAuthor.email)
+    }
+    return try await source.warnings(
+      aboutUndoing: reader.timeline.states(after: range.lowerBound - 1), besides: known)
   }
 
   /// Names the files and keys that the rollback leaves alone, and the keys of other sources that it changes.
@@ -169,6 +186,16 @@ package struct RollbackPlanner {
       try repository.isAncestor(files.commit, of: tip)
     else { return nil }
     return files
+  }
+
+  /// Returns a review with all facts that the store has.
+  func review() async throws -> CommitReview {
+    var review = CommitReview(
+      of: GitConfigSource(repository), cache: cache, cut: try repository.shallowCommits())
+    review.requiresSignatures = requiresSignatures
+    review.facts = try await source?.facts()
+    review.clock = clock
+    return review
   }
 
   func rejections() async throws -> [CommitID: RejectionRecord] {
@@ -288,17 +315,16 @@ package struct RollbackPlanner {
   private func checkRejections(in rollback: Rollback, after live: LiveFiles?, decision: Decision)
     async throws
   {
-    // A failed rollout holds later commits, so its commit can't come along.
     guard !request.isRestore, !decision.isIsolated, let live,
-      let status: SourceStatus = source?.status,
-      let rejected: CommitID = try await rollback.carried(
-        of: Set(rejections().keys).filter { $0 != status.rollout?.record.failure?.commit },
+      let result: KeySpace = compileValues(rollback.files, cache: cache).keySpace,
+      let rejected: CommitFacts = try await review().rejectedCommit(
+        publishedBy: result, upTo: DirectoryHistory(of: repository).nearest(to: rollback.parent),
         after: live.commit)
     else { return }
     throw OperationError(
       .refused,
       "nothing was written, because the rollback would make the changes of the rejected commit "
-        + "\(rejected.short) live. To revert those too, add --with-waiting. "
+        + "\(rejected.commit.short) live. To revert those too, add --with-waiting. "
         + (readSettings(try repository.tree(of: live.commit))?.rollbacks == .always
           ? RollbackRefusal.emergencyAdvice : RollbackRefusal.alwaysAdvice))
   }

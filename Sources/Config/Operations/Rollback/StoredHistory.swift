@@ -124,7 +124,7 @@ struct StoredHistory {
   }
 
   /// Returns the changes that other clients have made to the source's keys since a revision.
-  func manualWrites(since revision: Int64, of source: RollbackPlanner.Source) async throws
+  func manualWrites(since revision: Int64, of source: StoredSource) async throws
     -> [StoredChange]
   {
     let changes: [StoredChange]

@@ -141,7 +141,7 @@ extension Viewer {
     let (repository, head) = try opened(source)
     let proposal = try await repository.prepare(
       wish, by: author, after: head,
-      of: RollbackPlanner.Source(
+      of: StoredSource(
         status: self.source(named: repository.name).status, records: records))
     let to = Difference.State.proposed(proposal.keys ?? .empty)
     var list = ChangeList(proposal: proposal.keys == nil ? nil : proposal.verdict.facts.commit)

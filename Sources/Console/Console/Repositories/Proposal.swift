@@ -45,15 +45,19 @@ struct Proposal: Sendable {
   /// The reasons why the commit would wait or deserves a second thought.
   private(set) var warnings: [String] = []
 
+  /// The store's knowledge when the proposal was made.
+  let facts: SourceFacts
+
   var isRollback: Bool { if case .undo = order.wish { true } else { false } }
 
   /// - Parameter requiresSignatures: true if the reconciler's own settings require them.
   init(
-    _ order: Order, requiringSignatures requiresSignatures: Bool, of stored: RollbackPlanner.Source,
+    _ order: Order, requiringSignatures requiresSignatures: Bool, of stored: StoredSource,
     in repository: GitRepository,
     _ cache: CompileCache
   ) async throws {
     self.order = order
+    facts = try await stored.facts()
     let (commit, rollback, edit) = try await Proposal.write(
       order, requiringSignatures: requiresSignatures, of: stored, in: repository, cache)
     purpose = try rollback?.purpose(in: repository) ?? edit?.purpose ?? []
@@ -65,12 +69,14 @@ struct Proposal: Sendable {
     let judged: CommitID = try await history.resolve(commit.text)
     let isAlone: Bool = rollback?.isIsolated == true
     hasPendingCommits = try await history.resolve(order.tip.text) != order.head && !isAlone
-    var review: CommitReview = CommitReview(of: history, cache: cache)
-    review.requiresSignatures = requiresSignatures
-    let findings: [Diagnostic] =
-      if let rollback { rollback.refusal?.errors ?? [] } else {
-        judged == order.head ? [] : try await review.judge(judged, on: order.live).diagnostics
-      }
+    var findings: [Diagnostic] = rollback?.refusal?.errors ?? []
+    if rollback == nil, judged != order.head {
+      let result: (diagnostics: [Diagnostic], warnings: [String]) = try await Proposal.forecast(
+        of: commit, making: edit, for: order, requiringSignatures: requiresSignatures, of: stored,
+        in: repository, cache)
+      findings = result.diagnostics
+      warnings += result.warnings
+    }
     verdict = RefusalRecord(
       facts: try repository.facts(of: commit),
       diagnostics: findings.map { Proposal.withholdingOtherValues(in: $0, of: commit, for: order) },
@@ -103,6 +109,32 @@ struct Proposal: Sendable {
       advice.markdown(for: provider, branch: branch), hasPendingCommits ? pending : nil,
     ]
     return paragraphs.compactMap(\.self).joined(separator: "\n\n")
+  }
+
+  /// Predicts the fate of an edit or of a branch's merge.
+  ///
+  /// - Throws: `OperationError` if an edit would publish a rejected commit.
+  private static func forecast(
+    of commit: CommitID, making edit: KeyEdit?, for order: Order,
+    requiringSignatures requiresSignatures: Bool,
+    of stored: StoredSource, in repository: GitRepository, _ cache: CompileCache
+  ) async throws -> (diagnostics: [Diagnostic], warnings: [String]) {
+    guard
+      let forecast = try await ChangeForecast(
+        of: commit, changing: edit?.changedFields, for: stored, in: repository,
+        requiresSignatures: requiresSignatures, clock: .system, cache: cache)
+    else {
+      // The branch was rewritten.
+      let history = GitConfigSource(repository)
+      var review = CommitReview(of: history, cache: cache)
+      review.requiresSignatures = requiresSignatures
+      return (try await review.judge(history.resolve(commit.text), on: order.live).diagnostics, [])
+    }
+    if edit != nil { try forecast.checkRejections() }
+    let rejected: String? = forecast.rejected.map {
+      "this publishes the rejected commit " + $0.shortDescription
+    }
+    return (forecast.compilation.diagnostics, forecast.warnings + [rejected].compactMap(\.self))
   }
 
   /// - Throws: `ConsoleError` if an edit sets or copies a key that the source doesn't publish.
@@ -139,7 +171,7 @@ struct Proposal: Sendable {
   }
 
   private static func write(
-    _ order: Order, requiringSignatures requiresSignatures: Bool, of stored: RollbackPlanner.Source,
+    _ order: Order, requiringSignatures requiresSignatures: Bool, of stored: StoredSource,
     in repository: GitRepository, _ cache: CompileCache
   ) async throws -> (commit: CommitID, rollback: RollbackPlanner.Decision?, edit: KeyEdit?) {
     func commit(_ step: GitRepository.Step, _ message: String) throws -> CommitID {

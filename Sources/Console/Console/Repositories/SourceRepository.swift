@@ -97,7 +97,7 @@ actor SourceRepository {
   /// Writes and judges a commit in the clone. The repository itself does not change.
   func prepare(
     _ wish: Proposal.Wish, by author: String, after live: LiveFiles,
-    of stored: RollbackPlanner.Source
+    of stored: StoredSource
   ) async throws
     -> Proposal
   {
@@ -108,9 +108,9 @@ actor SourceRepository {
       if case .merge(let branch) = wish {
         order.merged = try clone.repository.resolve("refs/heads/" + branch)
       }
-      let known: Proposal? = proposals.first { $0.order == order }
-      // A rollback also depends on rejections and the time, so it is planned again.
-      if let known, !known.isRollback { return known }
+      let known: Proposal? = proposals.last { $0.order == order }
+      // A rollback also depends on the time, so it is planned again.
+      if let known, !known.isRollback, try await known.facts == stored.facts() { return known }
       let made = try await Proposal(
         order, requiringSignatures: source.requiresSignatures, of: stored, in: clone.repository,
         cache.publishing(only: order.only))
@@ -133,13 +133,13 @@ actor SourceRepository {
         })
       else { throw ConsoleError(.impossible, "This preview is out of date. Reload the page.") }
       let facts = proposals[index].verdict.facts
-      let proposed = ProposalBranch(
-        for: facts.commit, into: known.followed, purpose: proposals[index].purpose)
-      let branch: String = proposed.name
+      let draft = PullRequestDraft(
+        of: facts, into: known.followed, purpose: proposals[index].purpose)
+      let branch: String = draft.branch
       let sender = try RequestSender(authorities: forge.authoritiesFile)
       let client = ForgeClient(api, token: try SecretFile.read(forge.secretFile), by: sender)
       // If the provider doesn't answer, the second request reports that.
-      if let url: String = try? await proposed.duplicate(among: client.openPullRequests())?.url {
+      if let url: String = try? await draft.duplicate(at: client)?.url {
         return url
       }
       attempts.removeAll { $0 < .now - .seconds(3600) }
@@ -152,10 +152,9 @@ actor SourceRepository {
       attempts.append(.now)
       try await clone.push(facts.commit, as: branch)
       do {
-        return try await client.openPullRequest(
-          from: branch, into: known.followed,
-          title: oneLine(facts.subject, bytes: 180)
-            + (facts.hasRevertTitle ? " (for \(oneLine(facts.author.name, bytes: 50)))" : ""),
+        return try await draft.open(
+          at: client,
+          remark: facts.hasRevertTitle ? " (for \(oneLine(facts.author.name, bytes: 50)))" : "",
           text: proposals[index].description(for: api.kind, branch: branch))
       } catch {
         throw ConsoleError(
