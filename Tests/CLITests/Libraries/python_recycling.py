@@ -84,9 +84,10 @@ class Recycling(unittest.TestCase):
             self.assertEqual(first_exit(WSGI, command, path), expected, limit)
 
     def test_celery(self) -> None:
-        """The pool process has an exit code for this."""
-        command = "celery --app service worker --concurrency 1 --max-tasks-per-child 1"
-        self.assertEqual(first_exit(CELERY, command), "planned")
+        """The pool process has the same exit code for both limits."""
+        for limit, expected in ("tasks", "planned"), ("memory", None):
+            command = f"celery --app service worker --concurrency 1 --max-{limit}-per-child 1"
+            self.assertEqual(first_exit(CELERY, command), expected, limit)
 
 
 if __name__ == "__main__":

@@ -124,3 +124,11 @@ def on_celery_child_exit(receiver: Callable[..., None]) -> None:
     """Registers a receiver, once, for the end of a pool process, which skips all exit handlers."""
     if signals := sys.modules.get("celery.signals"):
         signals.worker_process_shutdown.connect(receiver, weak=False)
+
+
+def exceeds_celery_memory_limit() -> bool:
+    """Returns True if this pool process is recycled for its memory, which a value may cause."""
+    billiard = sys.modules["billiard"]
+    worker = getattr(billiard.current_process(), "_target", None)
+    limit = getattr(worker, "max_memory_per_child", None)
+    return bool(limit and sys.modules["billiard.compat"].mem_rss() > limit)

@@ -8,6 +8,7 @@ import sys
 from ._identity import is_importing_main
 from ._multiprocessing import has_target_returned, observe_targets, on_pool_termination
 from ._servers import (
+    exceeds_celery_memory_limit,
     has_failed_to_boot,
     is_recycled_by_uwsgi,
     loading_gunicorn_worker,
@@ -102,7 +103,8 @@ def _close_with_celery_child() -> None:
 
 
 def _celery_child_exits(exitcode: int | None = None, **_: object) -> None:
-    _close_all(CELERY_EXITS.get(exitcode))
+    kind = CELERY_EXITS.get(exitcode)
+    _close_all(None if kind == "planned" and exceeds_celery_memory_limit() else kind)
 
 
 atexit.register(close_all)

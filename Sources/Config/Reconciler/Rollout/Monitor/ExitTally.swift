@@ -22,8 +22,9 @@ struct ExitTally: Sendable {
     var exits: [(process: Process, time: Duration)] = []
     /// The number of processes that have started during the rollout.
     var starts: Int = 0
-    /// The canaries from before the rollout that have made a planned exit. A deployment replaces their successors instead.
-    var recycled: Int = 0
+    /// The times at which canaries from before the rollout made a planned exit. A deployment replaces their successors
+    /// instead.
+    var recycled: [Duration] = []
     /// The greatest number of canaries so far, and their greatest share of the instances.
     var canaries: Int = 0
     var share: Double = 0
@@ -36,7 +37,7 @@ struct ExitTally: Sendable {
     var excused: Int {
       let gone: [Process] = exited(canaries: true)
       let old: Int = gone.count { !$0.isNew }
-      return min(starts, gone.count, old + recycled)
+      return min(starts, gone.count, old + recycled.count)
     }
 
     /// Forgets planned exits. A relay without a running instance reports them only with the next one.
@@ -44,8 +45,8 @@ struct ExitTally: Sendable {
       func isPlanned(_ process: Process) -> Bool {
         process.lease.map { planned.contains($0) } ?? false
       }
-      let old: Int = exited(canaries: true).count { isPlanned($0) && !$0.isNew }
-      recycled += old
+      recycled += exits.filter { isPlanned($0.process) && $0.process.isCanary && !$0.process.isNew }
+        .map(\.time)
       exits.removeAll { isPlanned($0.process) }
     }
   }
@@ -95,6 +96,7 @@ struct ExitTally: Sendable {
       }
       tally.exits = (tally.exits.filter { now - $0.time < window } + gone.map { ($0.value, now) })
         .filter { group.finishers[$0.0.program] == nil }
+      tally.recycled.removeAll { now - $0 >= window }
       tally.forget(group.plannedExits)
       tally.exits.removeFirst(max(0, tally.exits.count - Self.exitLimit))
       let selected: Int = group.instances.count(where: \.isSelected)
