@@ -63,16 +63,20 @@ struct PlanCommand: AsyncParsableCommand {
 
   func run() async throws {
     var command: PlanCommand = self
-    var facts: SourceFacts?
+    var status: SourceStatus?
     // A saved plan must be for the source and the commits that 'apply' takes with the same flags.
     if out == nil, let local = try? GitRepository(repository.repo) {
       command.repository.givenPath =
         repository.givenPath ?? local.nearestSource(to: repository.repo)
       if base == nil, !arguments.acceptRewrite {
-        facts = try await command.resolveSource()
+        status = try await command.resolveSource()
       }
     }
-    try await command.printPlan(given: facts)
+    guard let status else { return try await command.printPlan(given: nil) }
+    // The facts read the source's history on demand, so the client stays open.
+    try await cluster.withClient { [command] client in
+      try await command.printPlan(given: SourceFacts(of: status, in: client.records()))
+    }
   }
 
   /// Returns the source of the flags or of configsync.yaml, or else the clone's only source with a filter.
@@ -101,8 +105,8 @@ struct PlanCommand: AsyncParsableCommand {
 
   /// Finds the source in the store, and the branch to merge into if the commits are on another one.
   ///
-  /// - Returns: the store's knowledge of the source if the plan is that of a merge; otherwise nil.
-  private mutating func resolveSource() async throws -> SourceFacts? {
+  /// - Returns: the source if the plan is that of a merge; otherwise nil.
+  private mutating func resolveSource() async throws -> SourceStatus? {
     let local = try GitRepository(repository.repo, directory: repository.path)
     let rev: String = try await local.gitName(of: rev, in: cluster) ?? rev
     var opened = GitConfigSource(local, branch: rev)
@@ -112,8 +116,7 @@ struct PlanCommand: AsyncParsableCommand {
     else { return nil }
     base = try branchToMergeInto(tip, of: opened, after: status.headRecord)
     if status.scope != .whole { adopt(status) }
-    guard base != nil else { return nil }
-    return try await cluster.withClient { try await SourceFacts(of: status, in: $0.records()) }
+    return base == nil ? nil : status
   }
 
   /// Returns the source's branch if the commits are on another one.

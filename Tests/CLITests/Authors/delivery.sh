@@ -33,6 +33,7 @@ says 1 'not live' configsync set db/host db1 --push --wait
 configsync resume --reason over >/dev/null
 
 git pull -q && git switch -qc topic && echo 'pool: 1' >>db.yaml && commit && git push -qu origin topic
+says 1 '1 added' configsync plan
 says 2 'not merged into main' configsync wait HEAD --timeout 5
 says 1 'not merged into main' configsync show HEAD
 git switch -q main && git merge -q topic
