@@ -29,6 +29,17 @@ extension Delivery {
     }
   }
 
+  /// Deepens a shallow clone. If that fails, the commits that it has may still be enough.
+  func completeHistory(of remote: DeliveryBranch) async throws {
+    guard try !remote.repository.shallowCommits().isEmpty else { return }
+    printError("configsync: note: fetching the history that this shallow clone lacks")
+    do {
+      try await remote.completeHistory()
+    } catch let error as GitError {
+      printError(printableLine("configsync: warning: \(error)"))
+    }
+  }
+
   /// Without a source, a checked-out branch other than the default one may be a feature branch, or the followed one.
   private func requireDefaultBranch(in repository: GitRepository) async throws {
     guard let current: String = repository.upstreamBranch,

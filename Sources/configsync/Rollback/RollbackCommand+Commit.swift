@@ -16,7 +16,7 @@ extension RollbackCommand {
     let repository: GitRepository = site.repository
     let remote: DeliveryBranch? =
       site.publishes ? try await delivery.destination(at: site) : nil
-    try await remote?.completeHistory()
+    if let remote { try await delivery.completeHistory(of: remote) }
     if remote == nil, !dryRun { try repository.checkCleanWorkingTree() }
     let tip: CommitID = try remote?.tip ?? repository.resolve()
     if site.clone == nil, !force { try checkHead(of: repository, isNotBehind: tip) }

@@ -22,7 +22,7 @@ extension SetCommand {
     let cache = CompileCache()
     var remote: DeliveryBranch = try await delivery.destination(at: site)
     if site.status?.isContained(in: remote.tip, of: site.repository) == false {
-      try await remote.completeHistory()
+      try await delivery.completeHistory(of: remote)
     }
     for _ in 0..<Self.pushAttempts {
       let edit: KeyEdit = try await edit(

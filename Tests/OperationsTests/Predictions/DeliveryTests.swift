@@ -41,6 +41,40 @@ import Testing
       ])
   }
 
+  @Test func aRejectedChangeOfRulesIsNotPublishedEither() async throws {
+    try shop.git.write([
+      "access.yaml": "apiVersion: configsync/v1\nroles: {db: [{prefix: /db/, access: read}]}\n"
+    ])
+    let rejected: CommitID = try await shop.shipRejected("db/a", "old")
+    #expect(
+      try await shop.preview(setting: "web/a", to: "new").forecast.rejected?.commit == rejected)
+  }
+
+  @Test func aSecretInTheSameDocumentConfirmsNothing() async throws {
+    let shop = try Workshop(settings: "encode: document")
+    try await shop.ship("db/b", "!from file:password")
+    let (edit, commit, _) = try await shop.preview(setting: "db/a", to: "new")
+    #expect(try await shop.liveCheck(of: edit).doubt != nil)
+    let hidden: LiveCheck.Result = try await LiveCheck(of: edit, for: shop.source().status).run(
+      at: nil
+    ) { key, _ in
+      [StoredItem(key: key, value: [], createRevision: 1, modRevision: 1, .hidden)]
+    }
+    #expect(hidden == .unconfirmed)
+    try shop.git.run("merge", "-q", "--ff-only", commit.text)
+    try await shop.ship("db/c", "other")
+    #expect(try await shop.liveCheck(of: edit) == .live)
+  }
+
+  @Test func revertingTheWaitingCommitsNamesTheirAuthors() async throws {
+    try await shop.ship("web/a", "bad")
+    let typo: CommitID = try await shop.ship("db/a", "[", by: "bo")
+    var request = RollbackRequest(.undoLatest)
+    request.revertsWaiting = true
+    #expect(
+      try await shop.rollback(request).preview.warnings.joined().contains("\(typo.short) by bo"))
+  }
+
   @Test func aFailedRolloutDelaysAChangeWithoutRefusingIt() async throws {
     let failed: CommitID = try await shop.ship("pay/a", "bad", by: "bo")
     try await shop.failRollout()

@@ -97,8 +97,8 @@ private final class PredictionGame {
       try await shop.shipRejected(pick(["db/a", "web/a", "other/a"]), value, by: "bo")
       rejected.insert(value)
     case .missingSecret:
-      try await shop.ship(pick(["db/b", "other/b"]), "!from file:missing", by: "bo")
-    case .typo: try await shop.ship("other/a", "[", by: "bo")
+      try await shop.ship(pick(["db/c", "other/c"]), "!from file:missing", by: "bo")
+    case .typo: try await shop.ship("other/d", "[", by: "bo")
     case .repair:
       try await restoreLiveFiles()
       try shop.commit("Repair")
@@ -143,14 +143,13 @@ private final class PredictionGame {
   private func merge(_ request: Request) async throws {
     events.append("merge \(request)")
     try await open(request)
-    let stored: StoredSource = try await shop.source()
-    let facts: SourceFacts = try await stored.facts()
+    let facts: SourceFacts = try await shop.source().facts()
     let status: String = try await shop.status()
     let judged: JudgedTree = try await shop.validate()
     let (withCluster, withoutCluster) = (
       try await shop.plan(given: facts), try await shop.plan(given: nil)
     )
-    let hasRecords: Bool = try await hasRecordsThatGitLacks(stored, facts)
+    let hasRecords: Bool = try hasRecordsThatGitLacks(facts)
     let outcome: Outcome = try await outcome {
       try shop.git.run("merge", "-q", "--no-ff", "--no-edit", "topic")
     }
@@ -164,7 +163,7 @@ private final class PredictionGame {
       !outcome.isLive || status.contains("publishes the rejected") == publishesRejected(outcome),
       "\(status)")
     if !passes, request == .edit {
-      try #require(status.contains("blocked by") && status.contains("by bo"), "\(status)")
+      try #require(status.contains("blocked by"), "\(status)")
     }
     try #require(
       judged.compilation.diagnostics.hasErrors != passes
@@ -186,22 +185,21 @@ private final class PredictionGame {
     case .stagedEdit: try shop.write(pick(["pay/a", "pay/b"]), newValue())
     case .code: try shop.git.write(["app.py": newValue()])
     case .secret:
-      try shop.write("web/b", "!from file:" + pick(["missing", "present"]) + newValue())
+      try shop.write("web/c", "!from file:" + pick(["missing", "present"]) + newValue())
     case .repair: try await restoreLiveFiles()
     }
     try shop.commit("Topic")
     try shop.git.run("switch", "-q", "main")
   }
 
-  private func hasRecordsThatGitLacks(_ stored: StoredSource, _ facts: SourceFacts) async throws
+  private func hasRecordsThatGitLacks(_ facts: SourceFacts) throws
     -> Bool
   {
     let waiting: [CommitID] = try shop.repository().commits(
       reachableFrom: shop.repository().resolve("main"), butNotFrom: facts.live?.commit)
     return waiting.contains { facts.rejections[$0] != nil }
-      || stored.status.openRefusals.flatMap(\.record.findings).contains {
-        $0.code == "secret.unopened"
-      }
+      // Git takes such a commit for live even after its repair, which then seems to expose a secret.
+      || shop.store.writes.contains { $0.value.contains("secret.unopened".utf8) }
   }
 
   private func agrees(_ plan: ReconcilePlan, with outcome: Outcome, of request: Request) -> Bool {

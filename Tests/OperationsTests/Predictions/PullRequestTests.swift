@@ -60,6 +60,44 @@ import Testing
     #expect(try await verdict(in: shop).hasPrefix("failure"))
   }
 
+  @Test func aChangeThatBreaksAValidBaseIsNotUnrelated() async throws {
+    let shop = try Workshop(settings: "layers: {production: [large]}")
+    try shop.git.commit(["config/large/README.md": "Later"], "Add a layer")
+    try await shop.reconcile()
+    try shop.git.run("switch", "-qc", "topic")
+    try shop.git.run("rm", "-qr", "config/large")
+    try shop.commit("Tidy up")
+    #expect(try await verdict(in: shop).contains("the layer 'large' has no files"))
+  }
+
+  @Test func aBotFailsIfNoOwnerCanMergeAllOfItsChanges() async throws {
+    let shop: Workshop = try await start(Self.owned)
+    try shop.git.write([
+      "configsync.yaml": "apiVersion: configsync/v1\nroot: config\n"
+        + Self.owned.replacing("]}", with: "], /db/: [bo@example.com]}")
+    ])
+    try shop.commit("Hand over db")
+    try await shop.reconcile()
+    try shop.git.run("switch", "-qc", "topic")
+    for key in ["web/a", "db/a"] { try shop.write(key, "new") }
+    try shop.commit("Update", by: "bot")
+    #expect(try await verdict(in: shop).contains("is changed by bot@example.com"))
+  }
+
+  @Test func aChangedSchemaMayFixARecordedRefusal() async throws {
+    let shop = try Workshop(settings: "files: [{match: db.yaml, schema: db.json}]")
+    try shop.git.commit(["db.json": #"{"properties": {"a": {"maxLength": 3}}}"#], "Add a schema")
+    try await shop.reconcile()
+    let refused: CommitID = try await shop.ship("db/a", "!from file:long", by: "bo")
+    try shop.git.run("switch", "-qc", "topic")
+    try shop.write("web/a", "new")
+    try shop.commit("Unaware")
+    #expect(try await shop.status().hasPrefix("failure: blocked by \(refused.short) by bo"))
+    try shop.git.commit(["db.json": "{}"], "Relax the schema")
+    #expect(
+      try await shop.status().hasSuffix("provided that it fixes the refusal of \(refused.short)"))
+  }
+
   @Test func aPullRequestCannotDeclareItsAuthorABot() async throws {
     let shop: Workshop = try await start("owners: {/: [ann@example.com]}")
     try shop.git.run("switch", "-qc", "topic")
@@ -85,7 +123,7 @@ import Testing
   @Test func gitHubSquashesASingleCommitUnderItsOwnSubject() async throws {
     let shop: Workshop = try await start("prune: {maxDeletes: 0}")
     try shop.git.run("switch", "-qc", "topic")
-    try shop.git.commit(["config/db.yaml": "a: old\n"], "Remove b")
+    try shop.git.commit(["config/db.yaml": "a: old\n"], "Remove three keys")
     let condition: String = "with [allow-prune] in the commit's subject if squashed"
     #expect(
       try await shop.status(titled: "Remove [allow-prune]", onGitHub: true).contains(condition))

@@ -35,7 +35,7 @@ final class Workshop {
 
   var records: RecordReader { RecordReader(store) }
 
-  /// Commits the files db, pay, web and other, each with the keys a and b.
+  /// Commits the files db, pay, web and other, each with the keys a to d.
   init(settings: String = "", only: [String] = []) throws {
     git = try GitFixture()
     scratch = try TemporaryFolder()
@@ -43,7 +43,7 @@ final class Workshop {
     cache = CompileCache().publishing(only: scope.only)
     try git.write(["configsync.yaml": "apiVersion: configsync/v1\nroot: config\n\(settings)\n"])
     for file in ["db", "pay", "web", "other"] {
-      try git.write(["config/\(file).yaml": "a: old\nb: old\n"])
+      try git.write(["config/\(file).yaml": "a: old\nb: old\nc: old\nd: old\n"])
     }
     try commit("First")
   }
@@ -198,10 +198,14 @@ final class Workshop {
 
   /// Plans a rollback by ola.
   func rollback(_ goal: RollbackRequest.Goal) async throws -> RollbackPlanner.Decision {
+    try await rollback(RollbackRequest(goal))
+  }
+
+  func rollback(_ request: RollbackRequest) async throws -> RollbackPlanner.Decision {
     let repository: GitRepository = try repository()
     let tip: CommitID = try repository.resolve("main")
     return try await RollbackPlanner(
-      for: RollbackRequest(goal), of: source(), in: repository, clock: clock
+      for: request, of: source(), in: repository, clock: clock
     )
     .decide(onto: tip) {
       try repository.commit(.tree($0), onto: tip, by: "ola", email: "ola@example.com", message: $1)

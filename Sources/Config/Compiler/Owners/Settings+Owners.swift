@@ -3,10 +3,8 @@ package import ConfigModel
 extension Settings {
   package var hasOwners: Bool { !owners.isEmpty }
 
-  /// The addresses of all owners, sorted.
-  package var allOwners: [String] {
-    Set(owners.entries.flatMap(\.owners.people)).sorted().map(\.text)
-  }
+  /// Sorted.
+  package var onCallAddresses: [String] { onCall.sorted().map(\.text) }
 
   package func isBot(_ address: String) -> Bool { bots.contains(MailAddress(address)) }
 

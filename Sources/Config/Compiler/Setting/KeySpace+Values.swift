@@ -23,13 +23,14 @@ extension KeySpace {
       isList ? .sequence(members.map(\.value)) : .map(members), at: members[0].keySpan)
   }
 
-  /// Returns true if a document's stored bytes have the same value for one of its fields.
-  package func agrees(on field: ConfigPath, withDocument bytes: [UInt8]) -> Bool {
-    guard let holder: ConfigPath = holder(of: field) else { return false }
-    let stored: ConfigValue? = field.names(below: holder).reduce(ConfigValue(json: bytes)) {
-      $0?[$1]
-    }
-    guard let wanted: ConfigValue = value(at: field) else { return stored == nil }
+  /// Returns true if a document's stored bytes have the same value for one of its fields; nil if they are no JSON, or if
+  /// the field has a secret.
+  package func agrees(on field: ConfigPath, withDocument bytes: [UInt8]) -> Bool? {
+    guard let holder: ConfigPath = holder(of: field), let document = ConfigValue(json: bytes),
+      case let wanted = value(at: field), wanted?.hasSecret != true
+    else { return nil }
+    let stored: ConfigValue? = field.names(below: holder).reduce(document) { $0?[$1] }
+    guard let wanted else { return stored == nil }
     return stored?.hasContent(of: wanted) == true
   }
 

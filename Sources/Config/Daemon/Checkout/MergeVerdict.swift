@@ -35,20 +35,27 @@ package struct MergeVerdict: Sendable {
     before = live
     if try await merge.isSkipped() {
       compilation = compileValues(try merge.repository.tree(of: merge.result), cache: cache)
-      dismissErrors()
+      dismiss(compilation.diagnostics)
       return
     }
     let tip: CommitID = try await merge.source.resolve(merge.result.text)
     guard let live else {
       compilation = try await review.judge(tip, after: nil)
-      if compilation.keySpace == nil, try merge.leavesSourceAlone(cache: cache) { dismissErrors() }
+      if compilation.keySpace == nil, try merge.leavesSourceAlone(cache: cache) {
+        let base: [Diagnostic] = try await review.judge(
+          merge.source.resolve(merge.target.text), after: nil
+        ).diagnostics
+        dismiss(compilation.diagnostics.filter { base.contains(where: $0.isSameProblem) })
+      }
       return
     }
     var prediction: CommitReview.Prediction = try await review.predict(tip, on: live)
-    if prediction.compilation.diagnostics.contains(where: { $0.code == .ownerDenied }), merge.isOpen
-    {
+    let denials: [Diagnostic] = prediction.compilation.diagnostics.filter {
+      $0.code == .ownerDenied
+    }
+    if !denials.isEmpty, merge.isOpen {
       var lenient: CommitReview = review
-      lenient.presumedApprovers = try Self.approvers(ofBotsIn: merge, on: live)
+      lenient.presumedApprovers = try Self.approvers(ofBotsIn: merge, lifting: denials, on: live)
       if !lenient.presumedApprovers.isEmpty {
         prediction = try await lenient.predict(tip, on: live)
         presumedApprovers = lenient.presumedApprovers
@@ -62,7 +69,7 @@ package struct MergeVerdict: Sendable {
     if changes.isEmpty, try await Self.keepsRules(in: prediction, of: history),
       try merge.leavesSourceAlone(cache: cache)
     {
-      dismissErrors(keeping: blocker == nil ? Self.signatureCodes : [])
+      dismiss(prediction.inherited)
       return
     }
     guard compilation.keySpace != nil else { return }
@@ -89,23 +96,24 @@ package struct MergeVerdict: Sendable {
     }
   }
 
-  /// Removes the errors, which the base has too. Only a missing signature can be the pull request's own.
-  private mutating func dismissErrors(keeping codes: Set<DiagnosticCode> = []) {
+  /// Passes a pull request that leaves the source alone, unless it has errors of its own. A signature is up to its merger.
+  private mutating func dismiss(_ inherited: [Diagnostic]) {
+    let known = Set(inherited)
+    guard errorsBesideSignatures.allSatisfy(known.contains) else { return }
     isUnrelated = true
     blocker = nil
     presumedApprovers = [:]
-    compilation.diagnostics.removeAll {
-      $0.severity == .error && !codes.contains($0.code)
-    }
+    compilation.diagnostics.removeAll { $0.severity == .error && known.contains($0) }
   }
 
   private mutating func noteEffects(
     of changes: [KeySpaceDiff.Change], in prediction: CommitReview.Prediction, of merge: TrialMerge,
     by review: CommitReview
   ) async throws {
-    if !changes.isEmpty, !prediction.after.isAhead, let keys: KeySpace = compilation.keySpace,
+    if prediction.after != prediction.before, !prediction.after.isAhead,
       let rejected: CommitFacts = try await review.rejectedCommit(
-        publishedBy: keys, upTo: merge.source.resolve(merge.target.text),
+        publishedBy: merge.repository.tree(of: merge.result),
+        upTo: merge.source.resolve(merge.target.text),
         after: prediction.before.commit)
     {
       surprises.append("publishes the rejected commit \(rejected.shortDescription)")
@@ -120,17 +128,23 @@ package struct MergeVerdict: Sendable {
     }
   }
 
-  /// Returns the owners for each commit of a declared bot or of the console. Neither owns anything.
-  private static func approvers(ofBotsIn merge: TrialMerge, on live: LiveFiles) throws -> [CommitID:
+  /// Returns the people who could merge it all, for each commit of a declared bot or of the console.
+  private static func approvers(
+    ofBotsIn merge: TrialMerge, lifting denials: [Diagnostic], on live: LiveFiles
+  ) throws -> [CommitID:
     [String]]
   {
     guard let rules: Settings = readSettings(try merge.repository.tree(of: live.commit)) else {
       return [:]
     }
+    let owners: [String] = rules.commonOwners(of: denials.compactMap(\.key))
+    // The on-call group counts only if the pull request restores live values.
+    let mergers: [String] = owners.isEmpty ? rules.onCallAddresses : owners
+    guard !mergers.isEmpty else { return [:] }
     return try merge.commits().reduce(into: [:]) { approvers, commit in
       let address: String = commit.author.email
       guard rules.isBot(address) || address == GitRepository.consoleAddress else { return }
-      approvers[commit.commit] = rules.allOwners
+      approvers[commit.commit] = mergers
     }
   }
 

@@ -42,9 +42,9 @@ package struct ChangeForecast: Sendable {
     review.facts = try await source.facts()
     review.clock = clock
     let prediction: CommitReview.Prediction = try await review.predict(tip, on: live)
-    if let result: KeySpace = files.keySpace, !prediction.after.reverts.contains(tip) {
+    if files.keySpace != nil, !prediction.after.reverts.contains(tip) {
       rejected = try await review.rejectedCommit(
-        publishedBy: result, upTo: tip, after: prediction.before.commit)
+        publishedBy: git.tree(of: tip), upTo: tip, after: prediction.before.commit)
     }
     if prediction.isHeld, let blocker: CommitFacts = prediction.blocker {
       // The commit is valid, and goes live once the other one is fixed.

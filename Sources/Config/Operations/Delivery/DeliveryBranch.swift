@@ -62,8 +62,10 @@ package struct DeliveryBranch {
   }
 
   /// Fetches the history that a shallow clone lacks, with the credentials that only this clone may have.
+  ///
+  /// - Precondition: the clone is shallow.
   package func completeHistory() async throws {
-    guard case .remote(let remote) = route, try !repository.shallowCommits().isEmpty else { return }
+    guard case .remote(let remote) = route else { return }
     try await repository.unshallow(branch: name, from: remote)
   }
 

@@ -35,6 +35,8 @@ package struct LiveCheck: Sendable {
   private let keys: [ConfigPath]
   private let wanted: KeySpace
   private let status: SourceStatus
+  /// True if a secret that can't be compared counts as live. That takes a commit whose record vouches for the secret.
+  var trustsSecrets: Bool = false
 
   /// - Parameter keys: published or deleted keys, fields of documents, or prefixes of whole maps and lists.
   package init(of keys: [ConfigPath], in wanted: KeySpace, for status: SourceStatus) {
@@ -82,19 +84,27 @@ package struct LiveCheck: Sendable {
       return .unconfirmed
     }
     let parents = Set(stored.keys.flatMap { sequence(first: $0, next: \.parent).dropFirst() })
-    let differing: [ConfigPath] = keys.filter { !matches($0, in: stored, below: parents) }
-    guard !differing.isEmpty else { return .live }
-    return .doubted("the store has other values for " + shortList(of: differing.map(\.text)))
+    let results: [Bool?] = keys.map { matches($0, in: stored, below: parents) }
+    let differing: [String] = zip(keys, results).filter { $1 == false }.map(\.0.text)
+    guard !differing.isEmpty else {
+      return results.contains(nil) && !trustsSecrets ? .unconfirmed : .live
+    }
+    return .doubted("the store has other values for " + shortList(of: differing))
   }
 
+  /// Returns nil if a secret hides the answer.
+  ///
   /// - Parameter parents: the prefixes that have stored keys.
   private func matches(
     _ key: ConfigPath, in stored: [ConfigPath: StoredItem], below parents: Set<ConfigPath>
-  ) -> Bool {
+  ) -> Bool? {
     if let holder: ConfigPath = wanted.holder(of: key) {
       guard let item: StoredItem = stored[holder] else { return false }
-      return item.has(wanted[holder])
-        || holder != key && wanted.agrees(on: key, withDocument: item.value)
+      let whole: Bool? = item.compare(with: wanted[holder])
+      guard holder != key, whole != true, let bytes: [UInt8] = item.plaintext?.exposed else {
+        return whole
+      }
+      return wanted.agrees(on: key, withDocument: bytes) ?? whole
     }
     var inside: Set<ConfigPath> = []
     var rest = wanted.items.elements(from: key.appending(escaped: ""))
@@ -102,6 +112,21 @@ package struct LiveCheck: Sendable {
     if parents.contains(key) {
       inside.formUnion(stored.keys.filter { $0.isInside(key) && status.publishes($0) })
     }
-    return stored[key] == nil && inside.allSatisfy { stored[$0]?.has(wanted[$0]) == true }
+    let results: [Bool?] = inside.map { inner in
+      stored[inner].map { $0.compare(with: wanted[inner]) } ?? false
+    }
+    if stored[key] != nil || results.contains(false) { return false }
+    return results.contains(nil) ? nil : true
+  }
+}
+
+extension StoredItem {
+  /// Returns true if the item has a compiled value; nil if a secret hides the answer.
+  func compare(with item: KeySpace.Item?) -> Bool? {
+    guard let item else { return false }
+    if item.secret == nil, holds(item.value) { return true }
+    let isHidden: Bool =
+      plaintext == nil || secrecy == .plain && value.elementsEqual(Plaintext.redacted.utf8)
+    return item.secret != nil || isHidden ? nil : false
   }
 }

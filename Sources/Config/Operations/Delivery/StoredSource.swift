@@ -79,7 +79,9 @@ package struct StoredSource: Sendable {
       let current: SourceStatus = try await records.status(of: status.name)
     {
       let keys: [ConfigPath] = decision.hasLiveCommit ? decision.ownKeys : wanted.items.map(\.key)
-      result = try await LiveCheck(of: keys, in: wanted, for: current).run {
+      var check = LiveCheck(of: keys, in: wanted, for: current)
+      check.trustsSecrets = true
+      result = try await check.run {
         try await store.unreservedItems(under: $0)
       }
     }
@@ -186,14 +188,5 @@ package struct StoredSource: Sendable {
         "nothing was written, because \(keyCount) keys exceed the store's transaction limit. Roll back one revision at a time, or raise --max-txn-ops on the members"
       )
     }
-  }
-}
-
-extension StoredItem {
-  /// Returns true if the item has a compiled value, as far as secrets let that be seen.
-  func has(_ item: KeySpace.Item?) -> Bool {
-    guard let item else { return false }
-    return item.secret != nil || holds(item.value) || secrecy != .plain && plaintext == nil
-      || value.elementsEqual(Plaintext.redacted.utf8) && secrecy == .plain
   }
 }

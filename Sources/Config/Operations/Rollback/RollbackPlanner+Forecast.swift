@@ -152,7 +152,8 @@ extension RollbackPlanner {
       let stored: [ConfigPath: StoredItem] = try await source?.items()
     else { return }
     let drifted: [String] = wanted.items.filter { key, item in
-      item.secret == nil && live[key].hasValue(of: item) && stored[key]?.has(item) != true
+      item.secret == nil && live[key].hasValue(of: item)
+        && (stored[key].map { $0.compare(with: item) } ?? false) == false
     }.map(\.key.text)
     decision.preview.note(drifted: drifted)
   }

@@ -76,7 +76,7 @@ package struct RollbackPlanner {
       else { return unchanged }
       approvals = try await self.approvals(of: refused, for: goal)
     }
-    if request.isRestore, let inGit {
+    if request.isRestore || request.revertsWaiting, let inGit {
       decision.preview.warnings += try await discarded(by: rollback, after: inGit)
     }
     decision.commit = try await write(rollback.tree, message(of: rollback, approving: approvals))
@@ -316,9 +316,9 @@ package struct RollbackPlanner {
     async throws
   {
     guard !request.isRestore, !decision.isIsolated, let live,
-      let result: KeySpace = compileValues(rollback.files, cache: cache).keySpace,
       let rejected: CommitFacts = try await review().rejectedCommit(
-        publishedBy: result, upTo: DirectoryHistory(of: repository).nearest(to: rollback.parent),
+        publishedBy: rollback.files,
+        upTo: DirectoryHistory(of: repository).nearest(to: rollback.parent),
         after: live.commit)
     else { return }
     throw OperationError(

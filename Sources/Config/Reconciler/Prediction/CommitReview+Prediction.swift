@@ -12,6 +12,8 @@ extension CommitReview {
     package let after: LiveFiles
     /// The earlier commit that has caused the first error; nil if that is the commit's own, or if there is none.
     package var blocker: CommitFacts?
+    /// The errors that the commit has from earlier ones.
+    package var inherited: [Diagnostic] = []
     /// True if the commit's files are valid, and only the store's records show that it will be refused.
     package var isHeld: Bool = false
     /// An earlier commit whose recorded refusal this one is assumed to fix.
@@ -49,39 +51,61 @@ extension CommitReview {
     var prediction = Prediction(
       compilation: compilation, before: before, after: simulation.files, blocker: holder,
       isHeld: holder != nil)
-    if holder == nil { prediction.blocker = try await origin(of: errors, in: simulation.backlog) }
+    prediction.inherited = errors
+    if holder == nil {
+      (prediction.blocker, prediction.inherited) = await origin(of: errors, in: simulation.backlog)
+    }
     return prediction
   }
 
-  /// Returns a rejected commit with a change that some keys have, and that is not live.
+  /// Returns a rejected commit with a change of keys, settings or permissions that some files have, and that is not live.
   ///
   /// A failed rollout doesn't count: it holds the later commits, unless they fix it.
   ///
   /// - Parameter tip: the latest commit that may be the rejected one.
   package func rejectedCommit(
-    publishedBy result: KeySpace, upTo tip: CommitID, after live: CommitID
-  ) async throws -> CommitFacts? {
+    publishedBy result: SourceTree, upTo tip: CommitID, after live: CommitID
+  )
+    async throws -> CommitFacts?
+  {
     guard let facts, !facts.rejections.isEmpty, try await source.isAncestor(live, of: tip) else {
       return nil
     }
-    let history = FileHistory(of: source, cache: cache)
     for commit in try await newCommits(after: live, to: tip).reversed() {
+      // An operator may reject a commit because its files can't be read.
       guard let rejection: RejectionRecord = facts.rejections[commit], rejection.retriedFrom == nil,
-        commit != facts.failedCommit,
-        let now: KeySpace = try await history.keys(of: LiveFiles(live)),
-        let new: KeySpace = try await history.keys(of: LiveFiles(commit))
+        commit != facts.failedCommit, let new: SourceTree = try? await source.tree(of: commit)
       else { continue }
       let rejected: CommitFacts = try await source.facts(of: commit)
-      let old: KeySpace =
-        try await history.keys(of: LiveFiles(rejected.parents.first ?? live)) ?? now
-      let isPublished: Bool = KeySpaceDiff(from: old, to: new).changes.contains {
-        ValueEdit($0).separates(result.part(at: $0.key), from: now.part(at: $0.key))
-      }
-      if isPublished {
+      let old: SourceTree = try await source.tree(of: rejected.parents.first ?? live)
+      if try await hasEdit(from: old, to: new, result, unlike: source.tree(of: live)) {
         return await MergeAuthors(source: source, cache: cache).naming(rejected, after: live)
       }
     }
     return nil
+  }
+
+  /// Returns true if some files have a part of an edit that the live ones lack.
+  private func hasEdit(
+    from old: SourceTree, to new: SourceTree, _ result: SourceTree, unlike live: SourceTree
+  ) -> Bool {
+    for path in [Settings.fileName, Settings.accessFileName] {
+      func text(in tree: SourceTree) -> ValuePart {
+        .text((try? tree.file(at: path)?.bytes()) ?? [])
+      }
+      if ValueEdit(from: text(in: old), to: text(in: new)).separates(
+        text(in: result), from: text(in: live))
+      {
+        return true
+      }
+    }
+    func keys(of tree: SourceTree) -> KeySpace? { compileValues(tree, cache: cache).keySpace }
+    guard let now: KeySpace = keys(of: live), let edited: KeySpace = keys(of: new),
+      let wanted: KeySpace = keys(of: result)
+    else { return false }
+    return KeySpaceDiff(from: keys(of: old) ?? now, to: edited).changes.contains {
+      ValueEdit($0).separates(wanted.part(at: $0.key), from: now.part(at: $0.key))
+    }
   }
 
   /// Returns a key to which some changes bring back a value that was rolled back; nil without the store's records.
@@ -104,10 +128,15 @@ extension CommitReview {
     return found
   }
 
-  /// Returns the first of the commits before the last one that all have its first error.
-  private func origin(of errors: [Diagnostic], in backlog: Backlog) async throws -> CommitFacts? {
-    guard let error: Diagnostic = errors.first(where: { $0.severity == .error }) else { return nil }
+  /// Traces the errors of a backlog's last commit.
+  ///
+  /// - Returns: the first of the earlier commits that all have its first error, and the errors that its parent has too.
+  private func origin(of diagnostics: [Diagnostic], in backlog: Backlog) async -> (
+    commit: CommitFacts?, inherited: [Diagnostic]
+  ) {
+    let errors: [Diagnostic] = diagnostics.filter { $0.severity == .error }
     var found: CommitFacts?
+    var inherited: [Diagnostic]?
     for commit in backlog.commits.dropLast().reversed() {
       var own: [Diagnostic] = commit.errors ?? []
       // A rejection hides the commit's other errors. Its files may be unreadable.
@@ -116,10 +145,13 @@ extension CommitReview {
       {
         own = compileValues(tree, cache: cache).diagnostics
       }
-      guard own.contains(where: error.isSameProblem) else { break }
+      inherited = inherited ?? errors.filter { own.contains(where: $0.isSameProblem) }
+      guard let first: Diagnostic = errors.first, own.contains(where: first.isSameProblem) else {
+        break
+      }
       found = commit.facts
     }
-    return found
+    return (found, inherited ?? [])
   }
 }
 

@@ -9,9 +9,21 @@ final class RecordedRefusals {
   private struct Cause {
     let commit: CommitFacts
     let error: Diagnostic
-    let file: SourceTree.File?
+    let tree: SourceTree
     /// The keys with the secret that the error is about; empty for other errors.
     let secrets: [(key: ConfigPath, item: KeySpace.Item)]
+
+    /// Returns false if a later commit may have removed the cause.
+    func remains(in later: SourceTree, with keys: KeySpace) -> Bool {
+      let changed = Set(later.changes(since: tree).map(\.path))
+      guard !secrets.isEmpty else {
+        return changed.isDisjoint(with: [error.span.file, Settings.fileName])
+      }
+      guard secrets.contains(where: { keys[$0.key].hasValue(of: $0.item) }) else { return false }
+      // A secret that was opened may have broken a rule, and any file that defines no keys may be that rule.
+      return error.code == .secretUnopened
+        || changed.isSubset(of: keys.items.map(\.value.origin.file))
+    }
   }
 
   /// The first parts of the codes that only a store or a secret can cause. Other records may be outdated.
@@ -43,11 +55,7 @@ final class RecordedRefusals {
         Self.cause(of: $0, in: commit, tree: tree, keys: keys)
       }
     }
-    let remaining: [Cause] = causes.filter { cause in
-      cause.secrets.isEmpty
-        ? TreeChange.isSame(cause.file, tree.file(at: cause.error.span.file))
-        : cause.secrets.contains { keys[$0.key].hasValue(of: $0.item) }
-    }
+    let remaining: [Cause] = causes.filter { $0.remains(in: tree, with: keys) }
     culprits[commit.commit] = remaining.first?.commit
     return remaining.filter { $0.commit == remaining[0].commit }.map(\.error)
   }
@@ -67,6 +75,6 @@ final class RecordedRefusals {
     }.map { ($0.key, $0.value) }
     return Cause(
       commit: commit, error: Diagnostic(code, at: span, finding.message, hint: finding.hint),
-      file: tree.file(at: finding.file), secrets: secrets)
+      tree: tree, secrets: secrets)
   }
 }
