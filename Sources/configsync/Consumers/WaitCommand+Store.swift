@@ -17,7 +17,11 @@ extension WaitCommand {
     switch try await checkout(in: client, progress)?.progress(
       of: revision, in: client.records(), now: ReconcilerClock.system.now())
     {
-    case .served(let applied): return applied
+    case .served(let applied):
+      if progress.clone?.hasRemote == true {
+        printError("configsync: note: the cluster is 'configsync dev'")
+      }
+      return applied
     case .failed(let reason): throw CommandFailure(.no, printableLine(reason))
     case .waiting(let reason):
       noteEventually(reason, progress)

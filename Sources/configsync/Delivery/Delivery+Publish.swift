@@ -10,6 +10,11 @@ extension Delivery {
   func destination(at site: Site) async throws -> DeliveryBranch {
     let repository: GitRepository = site.repository
     let followed: String? = flags.branch ?? site.status?.branch
+    if site.status == nil, !site.hasIgnoredDev {
+      printError(
+        "configsync: note: rejected commits were not checked, because the cluster doesn't respond, has no source for this repository, or hides its records from this user"
+      )
+    }
     if let clone: TemporaryClone = site.clone {
       return try await DeliveryBranch(
         named: followed ?? "HEAD", in: clone, of: site.location, as: repository)

@@ -75,7 +75,7 @@ extension Delivery {
     search.branch = branch ?? (clone == nil ? search.clone?.upstreamBranch : "HEAD")
     let clues: Clues = try clues(search.clone)
     let answer: Match? = try await find(search, by: clues)
-    let real: Match? = try withoutDev(answer, for: clues)
+    let real: Match? = try withoutDev(answer, for: clues, in: search.clone)
     if real == nil { try requireBranchOfNamedSource(in: search.clone) }
     let match: Match = real ?? ([], false)
     let status: SourceStatus? = match.sources.count == 1 ? match.sources[0] : nil
@@ -137,10 +137,15 @@ extension Delivery {
   }
 
   /// Returns nil if a commit for a remote has only `configsync dev` as its source.
-  private func withoutDev(_ match: Match?, for clues: Clues) throws -> Match? {
-    guard flags.namesRemote, let match, match.sources.contains(where: \.followsCheckout) else {
-      return match
-    }
+  private func withoutDev(_ match: Match?, for clues: Clues, in clone: GitRepository?) throws
+    -> Match?
+  {
+    guard let match, let dev: SourceStatus = match.sources.first(where: \.followsCheckout),
+      // In the checkout of `dev` itself, only a flag asks for a push.
+      flags.namesRemote
+        || prefersRemote && !bypassesGit
+          && clone.map({ $0.hasRemote && !$0.isPolled(by: dev) }) == true
+    else { return match }
     let others: [SourceStatus] = match.sources.filter { !$0.followsCheckout }
     guard others.isEmpty else { return (others, match.isCloneFollowed) }
     guard !clues.isRelativeToStore else {
@@ -149,7 +154,9 @@ extension Delivery {
         "nothing was written: the cluster is 'configsync dev', whose revisions are not those of the remote's branch. "
           + "Name a commit, or choose the real cluster with --context or --endpoints")
     }
-    printError("configsync: note: ignoring 'configsync dev', which follows only this checkout")
+    printError(
+      "configsync: note: ignoring 'configsync dev', which follows only a checkout. To confirm the \(noun), pass the real cluster's --context or --endpoints to 'wait'"
+    )
     return nil
   }
 

@@ -1,8 +1,10 @@
+import Compiler
 import ConfigSyncClient
 import Daemon
 import Foundation
 import GitSource
 import Operations
+import Reconciler
 import RecordModel
 import Records
 
@@ -48,6 +50,34 @@ struct Delivery: Sendable {
         try await PeerSources(in: $0.records(), clone: clone).peers(of: status)
       }
     return ChangeCoverage(of: keys, for: status, peers: peers)
+  }
+
+  /// Returns the forecasts of the other sources of the same files that have rejected commits. Any commit would publish
+  /// those, even one that changes none of their keys.
+  func forecastsOfPeers(for commit: CommitID, at site: Site, cache: CompileCache = CompileCache())
+    async -> [ChangeForecast]
+  {
+    guard let status: SourceStatus = site.status, !status.scope.only.isAll else { return [] }
+    let clone: GitRepository = site.repository
+    do {
+      return try await cluster.withReadingClient { client in
+        var found: [ChangeForecast?] = []
+        for peer in try await PeerSources(in: client.records(), clone: clone).peers(of: status) {
+          let stored = StoredSource(status: peer, records: client.records())
+          guard try await !stored.facts().rejections.isEmpty else { continue }
+          found.append(
+            try await ChangeForecast(
+              of: commit, changing: nil, for: stored, in: clone, clock: .system, cache: cache))
+        }
+        return found.compactMap(\.self)
+      }
+    } catch {
+      // A team may be allowed to read only the records of its own source.
+      printError(
+        printableLine(
+          "configsync: note: the rejections of other sources were not checked: \(error)"))
+      return []
+    }
   }
 
   /// Waits for a commit in each of some sources.

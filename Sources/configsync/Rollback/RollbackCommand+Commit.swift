@@ -24,6 +24,7 @@ extension RollbackCommand {
       request, at: site, onto: tip, branch: remote?.name)
     let coverage: ChangeCoverage? = await delivery.coverage(of: decision.sharedKeys, at: site)
     decision.preview.warnings += [coverage?.warning].compactMap(\.self)
+    decision.preview.warnings += await warningsOfPeers(about: decision, at: site)
     let facts: CommitFacts = try repository.facts(of: decision.commit)
     var report = RollbackReport(source: site.status?.name, preview: decision.preview, form: form)
     report.commit = dryRun && decision.isNew ? nil : decision.commit
@@ -60,7 +61,19 @@ extension RollbackCommand {
       }
     }
     let peers: [SourceStatus] = (coverage?.sources ?? []).filter { $0.name != site.status?.name }
+    if site.status?.followsCheckout == true, repository.hasRemote {
+      report.remark = ", only in 'configsync dev'. Nothing was pushed"
+    }
     try await follow(decision, at: location, of: site.status, peers: peers, in: &report)
+  }
+
+  /// Another environment's rejection must not block a rollback, so it is only a warning.
+  private func warningsOfPeers(about decision: RollbackPlanner.Decision, at site: Delivery.Site)
+    async -> [String]
+  {
+    guard decision.isNew else { return [] }
+    return await delivery.forecastsOfPeers(for: decision.commit, at: site).compactMap(
+      \.rejectionWarning)
   }
 
   /// Pushes a rollback. If another push comes first, it is planned again, and must change the same values.

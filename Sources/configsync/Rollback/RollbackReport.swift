@@ -32,6 +32,8 @@ struct RollbackReport {
   var pullRequest: String?
   var isLive: Bool = false
   var revision: Int64?
+  /// The end of a last line that says that the rollback is live.
+  var remark: String = ""
 
   func say(_ line: String) {
     if form.output == .text { print(printableLine(line)) }
@@ -61,8 +63,9 @@ struct RollbackReport {
 
   func finishDryRun() throws { try finish("dry run: nothing was changed") }
 
-  /// - Parameter message: the last line, which says whether the rollback is live.
-  func finish(_ message: String) throws {
+  /// - Parameter summary: the last line, which says whether the rollback is live.
+  func finish(_ summary: String) throws {
+    let message: String = summary + (isLive ? remark : "")
     let changes: [Change]? = preview.changes?.map { change in
       Change(
         key: change.key, old: change.old.map { PrintedValue($0) },

@@ -44,6 +44,9 @@ extension SetCommand {
         tree: site.repository.writeTree(edit.tree, onto: remote.tip), parent: remote.tip,
         message: edit.message(reason: message))
       report.forecasts = try await validate(commit, of: report, on: remote, cache: cache)
+      for peer in await delivery.forecastsOfPeers(for: commit, at: site, cache: cache) {
+        try peer.checkRejections()
+      }
       if dryRun {
         report.printChanges()
         return try report.finish("dry run: nothing was changed")

@@ -48,6 +48,7 @@ done
 says 2 "'configsync dev', whose revisions" configsync rollback "$(revision_of /staging/api/pool)" --push
 same "$(git -C "$work/origin.git" rev-parse feature)" "$(git rev-parse HEAD)"
 says 2 'not confirmed' configsync set staging/web/pool 4 --push --wait --branch feature
+says 0 "only in 'configsync dev'. Nothing was pushed" configsync rollback HEAD --yes --wait
 
 ends dev 0 TERM
 start --branch main --secret-key "$key"

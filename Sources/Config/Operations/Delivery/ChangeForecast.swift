@@ -17,6 +17,7 @@ package struct ChangeForecast: Sendable {
   package private(set) var warnings: [String] = []
   /// A rejected commit whose changes would go live.
   package private(set) var rejected: CommitFacts?
+  private let sourceName: String
 
   /// Returns nil if the commit does not follow the live one.
   ///
@@ -31,6 +32,7 @@ package struct ChangeForecast: Sendable {
     guard let live: LiveFiles = source.status.liveFiles,
       source.status.isContained(in: commit, of: repository)
     else { return nil }
+    sourceName = source.status.name
     let cache: CompileCache = shared.publishing(only: source.status.scope.only)
     let git = GitConfigSource(repository)
     let tip: CommitID = try await git.resolve(commit.text)
@@ -80,13 +82,21 @@ package struct ChangeForecast: Sendable {
       : "commits that are not live yet go live with the \(noun), and change " + shortList(of: keys)
   }
 
+  /// Says which rejected commit would go live, and where; nil if none would.
+  package var rejectionWarning: String? {
+    rejected.map {
+      "this would make the changes of the rejected commit \($0.shortDescription) live in source \(sourceName)"
+    }
+  }
+
   /// - Throws: `OperationError` if the commit would publish a rejected change.
   package func checkRejections() throws {
-    guard let rejected else { return }
+    guard let rejected, let rejectionWarning else { return }
     throw OperationError(
       .refused,
-      "nothing was written, because this would make the changes of the rejected commit \(rejected.shortDescription) live. "
-        + "Revert it first, with 'configsync rollback \(rejected.commit.short) --push'")
+      "nothing was written, because \(rejectionWarning). "
+        + "Revert it first, with 'configsync rollback \(rejected.commit.short) --source \(sourceName) --push'"
+    )
   }
 
   private static func changes(from old: Compilation, to new: Compilation) -> [VisibleChange] {

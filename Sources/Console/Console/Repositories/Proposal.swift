@@ -131,10 +131,10 @@ struct Proposal: Sendable {
       return (try await review.judge(history.resolve(commit.text), on: order.live).diagnostics, [])
     }
     if edit != nil { try forecast.checkRejections() }
-    let rejected: String? = forecast.rejected.map {
-      "this publishes the rejected commit " + $0.shortDescription
-    }
-    return (forecast.compilation.diagnostics, forecast.warnings + [rejected].compactMap(\.self))
+    return (
+      forecast.compilation.diagnostics,
+      forecast.warnings + [forecast.rejectionWarning].compactMap(\.self)
+    )
   }
 
   /// - Throws: `ConsoleError` if an edit sets or copies a key that the source doesn't publish.

@@ -1,0 +1,26 @@
+#!/usr/bin/env bash
+# tier: integration
+# needs: none
+# A change of staging must not publish a commit that production has rejected.
+# shellcheck source=Tests/CLITests/scenario.sh
+source "${0%/*}/../scenario.sh"
+mkdir staging production
+echo 'v: 1' | tee staging/api.yaml >production/api.yaml && commit
+git init -q --bare -b main "$work/origin.git"
+git remote add origin "$work/origin.git" && git push -qu origin main
+serve_plain
+for name in staging production; do
+  background $name "$program" run --repo "$work/origin.git" --interval 1h --source $name --only /$name/ --access ignore
+  eventually has /$name/api/v 1
+done
+echo 'v: 2' >staging/api.yaml && commit
+staged=$(git rev-parse HEAD)
+echo 'v: 666' >production/api.yaml && commit
+configsync reject "$(git rev-parse HEAD)" --source production --reason wrong >/dev/null
+git push -q
+configsync sync --source staging >/dev/null
+
+warning='live in source production'
+says 1 "$warning" configsync set staging/api/v 3 --push
+same "$(git -C "$work/origin.git" rev-parse main)" "$(git rev-parse HEAD)"
+says 0 "$warning" configsync rollback "$staged" --source staging --push --dry-run
