@@ -206,17 +206,23 @@ struct ShowCommand: AsyncParsableCommand {
     }
   }
 
-  /// Returns the step that a commit needs to reach its sources; nil if one has it on its branch, or if that is unknown.
+  /// Returns the reason why a commit has not reached its sources; nil if that is unknown.
   private func missingStep(
     of commit: String, in clone: GitRepository, source: String?, records: RecordReader
   )
     async throws -> String?
   {
-    let positions: [BranchPosition] = try await CommitTracker(
+    let statuses: [SourceStatus] = try await CommitTracker(
       of: commit, in: source, records: records, clone: clone
-    )
-    .statuses().compactMap { BranchPosition(of: commit, for: $0, in: clone) }
-    return positions.contains(.merged) ? nil : positions.first?.advice
+    ).statuses()
+    let positions: [BranchPosition?] = statuses.map {
+      BranchPosition(of: commit, for: $0, in: clone)
+    }
+    guard let index: Int = positions.firstIndex(of: .merged) else {
+      return positions.compactMap { $0?.advice }.first
+    }
+    let isWaiting: Bool = try statuses[index].isContained(in: clone.resolve(commit), of: clone)
+    return isWaiting ? statuses[index].obstacles.map { "it is merged, but " + $0 } : nil
   }
 
   private func latestRevision(in client: ConfigClient) async throws -> Int64 {

@@ -116,6 +116,13 @@ struct PlanCommand: AsyncParsableCommand {
     else { return nil }
     base = try branchToMergeInto(tip, of: opened, after: status.headRecord)
     if status.scope != .whole { adopt(status) }
+    if base == nil, status.branch == "HEAD", local.defaultBranch == nil, local.hasRemote,
+      tip != status.head?.commit
+    {
+      printError(
+        "configsync: note: this clone doesn't know the remote's default branch, so the plan assumes that this is it. For a merge, pass --base"
+      )
+    }
     return base == nil ? nil : status
   }
 

@@ -30,7 +30,9 @@ done
 configsync suspend --reason incident >/dev/null
 configsync put /db/host manual >/dev/null 2>&1
 says 1 'not live' configsync set db/host db1 --push --wait
-configsync resume --reason over >/dev/null
+git pull -q && echo 'user: a' >>db.yaml && commit && git push -q
+says 1 'it is merged, but source acme is suspended' configsync show HEAD
+configsync resume --reason over >/dev/null && configsync sync >/dev/null
 
 git pull -q && git switch -qc topic && echo 'pool: 1' >>db.yaml && commit && git push -qu origin topic
 says 1 '1 added' configsync plan

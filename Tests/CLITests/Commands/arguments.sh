@@ -57,7 +57,7 @@ says 0 'moving house' configsync sync --source acme
 background waiting "$program" wait
 logs waiting 'moving house'
 configsync resume --source acme --reason moved >/dev/null
-logs waiting 'is pushed to main'
+logs waiting 'not merged into main'
 ends acme 0 TERM
 says 0 "switches it to 'draft'" apply --source acme
 ends waiting 0

@@ -133,6 +133,17 @@ import Testing
       try await !shop.status(titled: "Remove [allow-prune]", onGitHub: true).contains("squashed"))
   }
 
+  @Test func aSquashMustKeepTheClaimOfARevertThatPassesFreezes() async throws {
+    let shop: Workshop = try await start("rollbacks: always")
+    let harmful: CommitID = try await shop.ship("db/a", "bad")
+    try shop.git.run("switch", "-qc", "topic")
+    try shop.git.run("revert", "--no-edit", harmful.text)
+    #expect(
+      try await shop.status(titled: "Fix the outage")
+        == "success: valid if merged with Revert in the title if squashed")
+    #expect(try await shop.status(titled: "Revert the outage") == "success: valid if merged")
+  }
+
   @Test func theStatusWarnsOnceOfAValueThatWasRolledBack() async throws {
     let shop: Workshop = try await start()
     try await shop.git.run("revert", "--no-edit", shop.ship("db/a", "bad").text)

@@ -71,7 +71,12 @@ struct MergeMethods: Sendable {
       found.append(request.opener.map { .opener($0, denial) } ?? .unknownOpener)
     }
     guard let error: Diagnostic = all.first(where: { $0.code != .ownerDenied }) else {
-      return found
+      // Without its claim, a revert is valid but no longer passes a freeze.
+      let losesClaim: Bool =
+        try only == nil && commits.allSatisfy(\.claimsRevert)
+        && request.title.map(CommitFacts.isRevertTitle) == false
+        && readSettings(repository.tree(of: live.commit))?.rollbacks == .always
+      return found + (losesClaim ? [.title("Revert", nil)] : [])
     }
     let isRevert: Bool =
       commits.allSatisfy(\.claimsRevert) || request.title.map(CommitFacts.isRevertTitle) == true

@@ -85,7 +85,7 @@ package struct MergeVerdict: Sendable {
     let needsOwner = Diagnostic(
       .mergeMethod, .note, at: SourceSpan(file: Settings.fileName),
       "the pull request is valid " + Self.ownerCondition,
-      hint: "a squash, a rebase or an automatic merge by the bot would be refused")
+      hint: "a squash, a rebase or an automatic merge by the bot may be refused")
     return (presumedApprovers.isEmpty ? [] : [needsOwner]) + failures.map(\.diagnostic)
   }
 
