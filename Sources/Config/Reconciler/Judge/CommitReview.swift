@@ -172,10 +172,7 @@ public struct CommitReview: Sendable {
     try await BacklogSimulation.liveFiles(
       by: inputs(to: tip), before: next,
       depths: isThorough ? Self.thoroughDepths : Self.replayDepths,
-      preparing: { $0.passRollouts(under: nil) }
-    ) {
-      !cut.contains($0.commit)
-    }
+      preparing: { $0.passRollouts(under: nil) }, hasParents: { !cut.contains($0.commit) })
   }
 
   /// Returns a simulation that has all the facts that the review has.
