@@ -45,7 +45,7 @@ for command in 'set staging/api/pool 4' 'rollback HEAD'; do
   # shellcheck disable=SC2086 # The command has several words.
   says 2 '--branch main or --branch feature' configsync $command --push --wait
 done
-says 2 "'configsync dev', whose revisions" configsync rollback "$(revision_of /staging/api/pool)" --push
+says 2 "'configsync dev', whose revisions" configsync rollback "$(configsync log -o json | jq '.[0].revision')" --push
 same "$(git -C "$work/origin.git" rev-parse feature)" "$(git rev-parse HEAD)"
 says 2 'not confirmed' configsync set staging/web/pool 4 --push --wait --branch feature
 says 0 "only in 'configsync dev'. Nothing was pushed" configsync rollback HEAD --yes --wait
