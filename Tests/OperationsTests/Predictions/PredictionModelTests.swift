@@ -197,8 +197,9 @@ private final class PredictionGame {
   {
     let waiting: [CommitID] = try shop.repository().commits(
       reachableFrom: shop.repository().resolve("main"), butNotFrom: facts.live?.commit)
-    return waiting.contains { facts.rejections[$0] != nil }
-      // Git takes such a commit for live even after its repair, which then seems to expose a secret.
+    // Git takes a secret for live that was refused or held, so that its removal seems to expose it from then on.
+    let hasHeldSecret: Bool = events.contains("merge secret") && !facts.rejections.isEmpty
+    return waiting.contains { facts.rejections[$0] != nil } || hasHeldSecret
       || shop.store.writes.contains { $0.value.contains("secret.unopened".utf8) }
   }
 
