@@ -29,6 +29,18 @@ struct SchemaProgramTests {
     #expect(try findings(schema, "1").map(\.kind) == [.limit])
   }
 
+  @Test(arguments: [(true, [SchemaFinding.Kind.unknownKey]), (false, [])])
+  func aRecursiveReferenceLeadsToTheOutermostAnchor(isAnchor: Bool, kinds: [SchemaFinding.Kind])
+    throws
+  {
+    let schema: String = """
+      {"$schema": "https://json-schema.org/draft/2019-09/schema", "$recursiveAnchor": \(isAnchor),
+       "$ref": "tree", "unevaluatedProperties": false,
+       "$defs": {"tree": {"$id": "tree", "$recursiveAnchor": true, "properties": {"child": {"$recursiveRef": "#"}}}}}
+      """
+    #expect(try findings(schema, #"{"child": {"typo": 1}}"#).map(\.kind) == kinds)
+  }
+
   @Test func schemasThatMultiplyHaveAnEnd() throws {
     let links = (0..<40).map { level in
       ##""d\##(level)": {"allOf": [{"$ref": "#/$defs/d\##(level + 1)"}, {"$ref": "#/$defs/d\##(level + 1)"}]}"##

@@ -10,12 +10,6 @@ import Testing
 struct SchemaSuiteTests {
   private static let suite = ExternalSuite.jsonSchema.url
 
-  /// Files of the suite whose tests may fail, with the reason.
-  private static let excused = [
-    "draft2020-12/optional/cross-draft.json": "other drafts are refused by name",
-    "draft7/optional/cross-draft.json": "other drafts are refused by name",
-  ]
-
   static func parse(_ bytes: [UInt8], _ file: String) throws -> ConfigValue {
     var diagnostics: [Diagnostic] = []
     let text = try #require(SourceText.decode(bytes, file: file, &diagnostics))
@@ -116,9 +110,6 @@ struct SchemaSuiteTests {
   func optionalTestsAreKept(folder: String, draft: String) throws {
     let tally = try SchemaSuiteTests.run(folder, draft: draft, .always)
     #expect(tally.count > 50)
-    let unexpected = tally.failures.filter { failure in
-      !SchemaSuiteTests.excused.keys.contains { failure.hasPrefix($0) }
-    }
-    #expect(unexpected.isEmpty, "\(unexpected.joined(separator: "\n"))")
+    #expect(tally.failures.isEmpty, "\(tally.failures.joined(separator: "\n"))")
   }
 }

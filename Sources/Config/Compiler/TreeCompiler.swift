@@ -73,7 +73,7 @@ struct TreeCompiler {
     let merged = merger.merge()
     checkCount(merged.items.count, settings)
     diagnostics += merger.diagnostics + settings.delegatedKeys(among: merged.items)
-    var schemas = SchemaStage(SchemaShelf(tree, cache), cache)
+    var schemas = SchemaStage(SchemaShelf(tree, cache), cache, formats: settings.enforcedFormats)
     var resolver = ReferenceResolver(merged, settings, gaps: gaps)
     let resolved = isComplete ? resolver.resolve() : merged
     checkDocuments(&schemas, &resolver, isComplete: isComplete)

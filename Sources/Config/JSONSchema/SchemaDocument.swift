@@ -37,6 +37,14 @@ public enum FormatAssertion: Sendable {
   case byVocabulary
 }
 
+/// The formats that a check asserts. Every value has the others.
+public enum FormatSet: Comparable, Hashable, Sendable {
+  /// The formats that the schema's own draft defines.
+  case standard
+  /// Also those of later drafts, and `cidr`, `url`, `host-port` and `go-duration`.
+  case extended
+}
+
 /// An error in a schema, or a warning about it.
 public struct SchemaProblem: Hashable, Sendable {
   public enum Kind: Hashable, Sendable {
@@ -48,7 +56,7 @@ public struct SchemaProblem: Hashable, Sendable {
     case draft
     /// The schema exceeds a limit.
     case limit
-    /// An unknown keyword resembles a known one. This is a warning: the schema is still used.
+    /// A keyword or a format is unknown, and checks nothing. This is a warning: the schema is still used.
     case suspicious
   }
 

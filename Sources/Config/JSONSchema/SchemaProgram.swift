@@ -17,6 +17,8 @@ public struct SchemaProgram: Sendable {
   /// True if a schema has `unevaluatedItems` or `unevaluatedProperties`, so that evaluated members
   /// and items must be recorded.
   let tracksEvaluated: Bool
+  /// True if the result of a check may depend on its `FormatSet`.
+  public let hasExtendedFormats: Bool
 
   /// Compiles a schema and all schemas that it refers to, and checks them against their
   /// metaschemas.
@@ -49,6 +51,9 @@ public struct SchemaProgram: Sendable {
   init(_ compiler: SchemaCompiler) {
     nodes = compiler.nodes
     dynamicAnchors = compiler.dynamicAnchors
+    hasExtendedFormats = nodes.contains { node in
+      node.checks.contains { if case .format(_, .extended) = $0.rule { true } else { false } }
+    }
     tracksEvaluated = nodes.contains { node in
       node.checks.contains { check in
         switch check.rule {
@@ -72,14 +77,19 @@ public struct SchemaProgram: Sendable {
 
   /// - Parameter textFiles: files whose format has only strings. Those also count as the numbers or booleans
   ///   that they spell.
-  public func check(_ value: ConfigValue, textFiles: Set<String> = []) -> Verdict {
+  public func check(
+    _ value: ConfigValue, textFiles: Set<String> = [], formats: FormatSet = .standard
+  ) -> Verdict {
     check(
       value, steps: SchemaProgram.steps + SchemaProgram.stepsPerByte * value.weight,
-      textFiles: textFiles)
+      textFiles: textFiles, formats: formats)
   }
 
-  func check(_ value: ConfigValue, steps: Int, textFiles: Set<String> = []) -> Verdict {
-    var evaluator = SchemaEvaluator(self, .first, steps: steps, textFiles: textFiles)
+  func check(
+    _ value: ConfigValue, steps: Int, textFiles: Set<String> = [], formats: FormatSet = .standard
+  ) -> Verdict {
+    var evaluator = SchemaEvaluator(
+      self, .first, steps: steps, textFiles: textFiles, formats: formats)
     var evaluated = Evaluated()
     if evaluator.check(0, value, &evaluated), !evaluator.isExhausted {
       return Verdict(
@@ -90,7 +100,7 @@ public struct SchemaProgram: Sendable {
     }
     // Most values are valid, so findings are collected only in a second pass.
     let used = steps - evaluator.stepsLeft
-    evaluator = SchemaEvaluator(self, .all, steps: steps, textFiles: textFiles)
+    evaluator = SchemaEvaluator(self, .all, steps: steps, textFiles: textFiles, formats: formats)
     _ = evaluator.check(0, value, &evaluated)
     return Verdict(
       findings: evaluator.result(for: value), steps: used + steps - evaluator.stepsLeft)

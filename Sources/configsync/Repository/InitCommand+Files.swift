@@ -19,6 +19,7 @@ extension InitCommand {
         - match: "*/api.yaml"
           schema: schemas/api.merged.schema.json
       schemas: enforce
+      formats: enforce
       policies: [policies/*.jsonnet]
       rollbacks: always
       nulls: keep

@@ -1,4 +1,5 @@
 package import ConfigModel
+import JSONSchema
 import Synchronization
 
 /// A cache of compiled files. It lets the cost of a commit depend on its changes, not on its size.
@@ -26,6 +27,7 @@ public final class CompileCache: Sendable {
     /// The schemas that configsync.yaml names for the file.
     var schemas: [NamedSchema]
     var enforcesSchemas: Bool
+    var enforcedFormats: FormatSet
     var reading: FileReading
     var nulls: Settings.Nulls?
     /// The repository's name, to which sealed values are bound.

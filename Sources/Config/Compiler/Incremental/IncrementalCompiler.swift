@@ -249,7 +249,8 @@ struct IncrementalCompiler {
       try require(identifiers == state.schemas.identifiers && identifiers.unread.isEmpty)
     }
     var stage = SchemaStage(
-      SchemaShelf(next.tree, cache, identifiers: state.schemas.identifiers), cache)
+      SchemaShelf(next.tree, cache, identifiers: state.schemas.identifiers), cache,
+      formats: state.settings.enforcedFormats)
     try addUsers(of: stage)
     var resolver = ReferenceResolver(next.keys, state.settings)
     var changes: [(name: ConfigPath, old: CompiledUnit?, new: CompiledUnit?)] = []

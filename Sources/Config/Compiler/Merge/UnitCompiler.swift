@@ -165,7 +165,7 @@ struct UnitCompiler {
         path: ConfigPath(escaped: file.file.path), objectID: id, encoding: file.encoding,
         prefix: settings.prefix, root: ConfigPath(escaped: settings.root),
         maximumValueBytes: settings.maximumValueBytes, schemas: file.schemas,
-        enforcesSchemas: settings.enforcesSchemas,
+        enforcesSchemas: settings.enforcesSchemas, enforcedFormats: settings.enforcedFormats,
         reading: file.reading, nulls: file.nulls, repository: settings.name)
     }
   }

@@ -35,8 +35,8 @@ extension FindingGuide {
     A string doesn't match `pattern`, an unanchored ECMA-262 regular expression.
     Change the string to match.
     schema.format
-    A string doesn't have the required `format`, such as a date, host name or URI. Unknown \
-    formats are ignored.
+    A string doesn't have the required `format`, such as a date, host name or URI. For a \
+    format beyond the schema's own draft, such as `cidr`, this is a warning without `formats: enforce`.
     Follow the example in the hint.
     schema.items
     A list violates `uniqueItems` or `contains`, or has more items than the schema allows.
@@ -62,10 +62,10 @@ extension FindingGuide {
     Fix the name, or add the schema to the repository.
     schema.draft
     The schema uses an unsupported draft or vocabulary.
-    Use 2020-12 or draft-07, and declare it in `$schema`.
+    Use 2020-12, 2019-09 or draft-07, and declare it in `$schema`.
     schema.keyword
-    A warning: a schema has an unknown keyword that resembles a real one, so it checks nothing.
-    Fix the spelling.
+    A warning: a schema has an unknown keyword that resembles a real one, or an unknown `format`, so it checks nothing.
+    Fix the spelling, or state the rule with another keyword.
     schema.unchecked
     A note: a file names its schema by a URL that no schema of the repository has as its `$id`. \
     It is a warning if SOPS has encrypted `$schema`. The file is not validated against that \

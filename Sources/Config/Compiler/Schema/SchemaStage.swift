@@ -9,6 +9,8 @@ struct SchemaStage {
 
   let shelf: SchemaShelf
   private let cache: CompileCache
+  /// The formats whose violations are errors.
+  private let formats: FormatSet
   /// The findings that belong to no single document: errors in schemas, and the limit of steps.
   private(set) var diagnostics: [Diagnostic] = []
   /// The schemas whose own findings are already in `diagnostics`.
@@ -19,7 +21,8 @@ struct SchemaStage {
   /// True if a schema that isn't enforced is missing or malformed. Nothing records that documents depend on it.
   private(set) var hasUnusableSchema: Bool = false
 
-  init(_ shelf: SchemaShelf, _ cache: CompileCache) {
+  init(_ shelf: SchemaShelf, _ cache: CompileCache, formats: FormatSet) {
+    self.formats = formats
     self.shelf = shelf
     self.cache = cache
   }
@@ -40,7 +43,7 @@ struct SchemaStage {
       check.schemas.append(schema)
       guard let program = schema.program else { continue }
       let result = cache.check(of: key, by: schema) {
-        SchemaStage.check(program, value, document)
+        SchemaStage.check(program, value, document, enforcing: formats)
       }
       check.diagnostics += result.diagnostics(under: name.enforcement)
       if name.enforcement != .none,
@@ -49,7 +52,7 @@ struct SchemaStage {
         check.deferred.append(
           DeferredCheck(
             program: program, value: value, document: document, schemaFiles: schema.dependencies,
-            enforcement: name.enforcement))
+            enforcement: name.enforcement, formats: formats))
       }
       // Steps from the cache count as well, so that the cache never changes the result.
       check.steps += result.steps
@@ -73,12 +76,12 @@ struct SchemaStage {
       }
     }
     let spent: Atomic<Int> = Atomic(steps)
-    _ = work.inParallel(stretch: SchemaStage.documentsPerTurn) { [cache] checked, schema in
+    _ = work.inParallel(stretch: SchemaStage.documentsPerTurn) { [cache, formats] checked, schema in
       guard spent.load(ordering: .relaxed) < CompilerLimits.schemaSteps,
         case .value(let value) = checked.document.content, let program = schema.program
       else { return }
       let result: CompileCache.CheckResult = cache.check(of: checked.key, by: schema) {
-        SchemaStage.check(program, value, checked.document)
+        SchemaStage.check(program, value, checked.document, enforcing: formats)
       }
       spent.add(result.steps, ordering: .relaxed)
     }
@@ -123,7 +126,7 @@ struct SchemaStage {
   private mutating func optionalSchema(_ name: NamedSchema, _ check: inout DocumentCheck)
     -> LoadedSchema?
   {
-    var trial = SchemaStage(shelf, cache)
+    var trial = SchemaStage(shelf, cache, formats: formats)
     let found: LoadedSchema? = trial.schema(name, &check)
     guard trial.diagnostics.hasErrors else { return found == nil ? nil : schema(name, &check) }
     hasUnusableSchema = true
@@ -159,27 +162,36 @@ struct SchemaStage {
   /// The root `$schema` is left out at first. If the check fails, it is repeated with `$schema`,
   /// since some schemas require it and others forbid unknown keys.
   static func check(
-    _ program: SchemaProgram, _ value: ConfigValue, _ document: Document
+    _ program: SchemaProgram, _ value: ConfigValue, _ document: Document,
+    enforcing formats: FormatSet
   ) -> CompileCache.CheckResult {
     let value: ConfigValue =
       document.hasRelaxedNames ? value.spelled(like: SchemaOutline(of: program)) : value
-    var result: CompileCache.CheckResult = check(
-      program, value, document, textFiles: document.textFiles)
+    func run(textFiles: Set<String>, formats: FormatSet) -> CompileCache.CheckResult {
+      check(program, value, document, textFiles: textFiles, formats: formats)
+    }
+    var result: CompileCache.CheckResult = run(textFiles: document.textFiles, formats: formats)
     if result.diagnostics.hasErrors, !document.textFiles.isEmpty {
-      result.isValidAsWritten = !check(program, value, document, textFiles: []).diagnostics
-        .hasErrors
+      result.isValidAsWritten = !run(textFiles: [], formats: formats).diagnostics.hasErrors
+    }
+    // A format can decide an `if` or a `oneOf`, so only a check of its own tells what enforcing it would find.
+    if formats == .standard, program.hasExtendedFormats, !result.diagnostics.hasErrors {
+      result.diagnostics += run(textFiles: document.textFiles, formats: .extended).diagnostics
+        .filter { $0.severity == .error }.map { $0.unenforced(without: "formats") }
     }
     return result
   }
 
   private static func check(
-    _ program: SchemaProgram, _ value: ConfigValue, _ document: Document, textFiles: Set<String>
+    _ program: SchemaProgram, _ value: ConfigValue, _ document: Document, textFiles: Set<String>,
+    formats: FormatSet
   ) -> CompileCache.CheckResult {
-    var verdict = program.check(value, textFiles: textFiles)
+    var verdict = program.check(value, textFiles: textFiles, formats: formats)
     var (found, steps) = (verdict.findings, verdict.steps)
     if !found.isEmpty, let member = document.schemaMember, case .map(let members) = value.content {
       let written = program.check(
-        ConfigValue(.map([member] + members), at: value.span), textFiles: textFiles)
+        ConfigValue(.map([member] + members), at: value.span), textFiles: textFiles,
+        formats: formats)
       if written.findings.isEmpty { (found, verdict) = ([], written) }
       steps += written.steps
     }
@@ -210,12 +222,15 @@ extension CompileCache.CheckResult {
 
 extension Diagnostic {
   /// The warning that takes the place of an error unless schemas are enforced.
-  fileprivate var unenforced: Diagnostic {
+  fileprivate var unenforced: Diagnostic { unenforced(without: "schemas") }
+
+  fileprivate func unenforced(without setting: String) -> Diagnostic {
     guard severity == .error else { return self }
     var warning: Diagnostic = self
     warning.severity = .warning
     warning.hint =
-      (hint.map { $0 + "; " } ?? "") + "'schemas: enforce' in configsync.yaml makes this an error"
+      (hint.map { $0 + "; " } ?? "")
+      + "'\(setting): enforce' in configsync.yaml makes this an error"
     return warning
   }
 

@@ -10,11 +10,13 @@ public struct DeferredCheck: Sendable {
   /// The ids of the schema's files.
   let schemaFiles: [ConfigPath: String?]
   let enforcement: NamedSchema.Enforcement
+  let formats: FormatSet
 
   /// The inputs of a check, without their places.
   public struct Identity: Hashable, Sendable {
     fileprivate var schemaFiles: [ConfigPath: String?]
     fileprivate var enforcement: NamedSchema.Enforcement
+    fileprivate var formats: FormatSet
     fileprivate var secrets: SecretTemplate?
     fileprivate var json: [UInt8]
   }
@@ -22,7 +24,8 @@ public struct DeferredCheck: Sendable {
   /// A value that two checks have in common if they give the same result for the same secrets.
   public var identity: Identity {
     Identity(
-      schemaFiles: schemaFiles, enforcement: enforcement, secrets: SecretTemplate(value),
+      schemaFiles: schemaFiles, enforcement: enforcement, formats: formats,
+      secrets: SecretTemplate(value),
       json: value.canonicalJSON(nulls: .kept))
   }
 
@@ -30,15 +33,16 @@ public struct DeferredCheck: Sendable {
   ///
   /// - Parameter opened: `value` with its secrets filled in.
   public func errors(in opened: ConfigValue) -> [Diagnostic] {
-    SchemaStage.check(program, opened, document).diagnostics(under: enforcement).filter {
-      $0.severity == .error
-    }.map {
-      found in
-      let rule = found.related.first.map { " at \($0.span.file):\($0.span.start.line)" } ?? ""
-      return Diagnostic(
-        found.code, at: found.span, key: found.key,
-        "\(Diagnostic.afterDecryption), the value violates the rule\(rule)",
-        related: found.related)
-    }
+    SchemaStage.check(program, opened, document, enforcing: formats).diagnostics(under: enforcement)
+      .filter {
+        $0.severity == .error
+      }.map {
+        found in
+        let rule = found.related.first.map { " at \($0.span.file):\($0.span.start.line)" } ?? ""
+        return Diagnostic(
+          found.code, at: found.span, key: found.key,
+          "\(Diagnostic.afterDecryption), the value violates the rule\(rule)",
+          related: found.related)
+      }
   }
 }

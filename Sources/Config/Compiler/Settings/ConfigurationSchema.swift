@@ -193,6 +193,10 @@ public enum ConfigurationSchema {
           "description": "With 'enforce', every matching schema can refuse a commit, and a rule with only a schema publishes nothing.",
           "enum": ["warn", "enforce"], "default": "warn"
         },
+        "formats": {
+          "description": "With 'enforce', formats beyond a schema's own draft, such as cidr and go-duration, can refuse a commit.",
+          "enum": ["warn", "enforce"], "default": "warn"
+        },
         "overwritten": {
           "description": "With 'skip', a waiting value that a later commit overwrites never goes live: the commits share a revision.",
           "enum": ["apply", "skip"], "default": "apply"

@@ -1,4 +1,5 @@
 import ConfigModel
+import JSONSchema
 
 extension SettingsReader {
   /// Returns the schema file that a rule names, relative to configsync.yaml. If the name is
@@ -101,6 +102,13 @@ extension SettingsReader {
       return invalid(value.span, "schemas must be 'warn' or 'enforce'")
     }
     settings.enforcesSchemas = name == "enforce"
+  }
+
+  mutating func readFormats(_ value: ConfigValue) {
+    guard case .string(let name) = value.content, ["warn", "enforce"].contains(name) else {
+      return invalid(value.span, "formats must be 'warn' or 'enforce'")
+    }
+    settings.enforcedFormats = name == "enforce" ? .extended : .standard
   }
 
   /// Reads a setting that lists email addresses.

@@ -107,13 +107,13 @@ extension KeywordReader {
   mutating func readItems() {
     var rules = ItemRules()
     var first: ConfigValue.Member?
-    if let member = member("prefixItems"), !isDraft7 {
+    if let member = member("prefixItems"), isDraft2020 {
       first = member
       rules.prefix = list(member)
     }
     if let member = member("items") {
       first = first ?? member
-      if isDraft7, case .sequence(let items) = member.value.content {
+      if !isDraft2020, case .sequence(let items) = member.value.content {
         // The text of draft-07 allows an empty list here, although its metaschema does not.
         rules.prefix = items.isEmpty ? [] : list(member)
         if let other = self.member("additionalItems") {
@@ -129,7 +129,7 @@ extension KeywordReader {
     guard let member = member("contains") else { return }
     var rule = ContainsRule(
       node: node(member.value, member.key), least: 1, leastKeyword: member.keySpan,
-      marksItems: !isDraft7)
+      marksItems: isDraft2020)
     if !isDraft7, has(.validation) {
       if let least = self.member("minContains") {
         rule.least = count(least) ?? 1

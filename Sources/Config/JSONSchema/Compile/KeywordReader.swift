@@ -18,15 +18,16 @@ struct KeywordReader {
   }
 
   var isDraft7: Bool { dialect.draft == .draft7 }
+  var isDraft2020: Bool { dialect.draft == .draft2020 }
 
   mutating func read() {
     if isDraft7, let reference = member("$ref") {
       // Draft-07 ignores all keywords beside `$ref`.
       return readReference(reference)
     }
-    for name in ["$ref", "$dynamicRef"] where !isDraft7 || name == "$ref" {
-      guard let reference = member(name) else { continue }
-      if name == "$ref" { readReference(reference) } else { readDynamicReference(reference) }
+    if let reference = member("$ref") { readReference(reference) }
+    if !isDraft7, let reference = member(isDraft2020 ? "$dynamicRef" : "$recursiveRef") {
+      readDynamicReference(reference)
     }
     if has(.validation) {
       readValues()
@@ -96,7 +97,10 @@ struct KeywordReader {
   private mutating func readDynamicReference(_ member: ConfigValue.Member) {
     guard let found = resolve(member), case .string(let text) = member.value.content else { return }
     let fragment = URIReference(text).fragment ?? ""
-    let isDynamic = found.value["$dynamicAnchor"]?.content == .string(fragment)
+    let isDynamic: Bool =
+      isDraft2020
+      ? found.value["$dynamicAnchor"]?.content == .string(fragment)
+      : found.value["$recursiveAnchor"]?.content == .boolean(true)
     let node = compiler.node(for: found)
     add(
       member, isDynamic ? .dynamicReference(node, anchor: Array(fragment.utf8)) : .reference(node))
@@ -200,26 +204,6 @@ struct KeywordReader {
     }
   }
 
-  // MARK: - Formats
-
-  private mutating func readFormat() {
-    let isAsserted =
-      compiler.formats == .always || has(.formatAssertion)
-    if isAsserted, let member = member("format"), case .string(let name) = member.value.content,
-      let format = Format(rawValue: name), !isDraft7 || format.isInDraft7
-    {
-      add(member, .format(format))
-    }
-    // In 2020-12 `contentEncoding` and `contentMediaType` are annotations (validation §8.1).
-    guard isDraft7, compiler.formats == .always else { return }
-    let encoding = self.member("contentEncoding")
-    let type = self.member("contentMediaType")
-    let rule = ContentRule(
-      isBase64: encoding?.value.content == .string("base64"),
-      isJSON: type?.value.content == .string("application/json"))
-    if let member = encoding ?? type, rule.isBase64 || rule.isJSON { add(member, .content(rule)) }
-  }
-
   // MARK: - Misspelled keywords
 
   /// Warns of unknown keywords that look like misspelled ones.
@@ -246,9 +230,4 @@ extension AllowedValues {
       if case .string(let text) = value.content { text } else { nil }
     }
   }
-}
-
-extension Format {
-  /// True if draft-07 has the format; `duration` and `uuid` are newer.
-  var isInDraft7: Bool { self != .duration && self != .uuid }
 }

@@ -12,7 +12,12 @@ enum Metaschemas {
   /// Returns the errors that the standard metaschema of the dialect's draft finds in a schema. A
   /// custom metaschema is not applied.
   static func check(_ schema: ConfigValue, _ dialect: Dialect) -> [SchemaProblem] {
-    let program = dialect.draft == .draft7 ? program7 : program2020
+    let program: SchemaProgram =
+      switch dialect.draft {
+      case .draft7: program7
+      case .draft2019: program2019
+      case .draft2020: program2020
+      }
     return program.check(schema).findings.map { finding in
       SchemaProblem(
         kind: .malformed, span: finding.span,
@@ -23,10 +28,16 @@ enum Metaschemas {
   static let program2020: SchemaProgram = program("https://json-schema.org/draft/2020-12/schema")
   private static let program7 = program("http://json-schema.org/draft-07/schema")
 
+  private static let program2019: SchemaProgram = program(of: draft2019)
+
   private static func program(_ uri: String) -> SchemaProgram {
     guard let document = document(for: uri) else {
       preconditionFailure("a built-in metaschema is missing")
     }
+    return program(of: document)
+  }
+
+  private static func program(of document: SchemaDocument) -> SchemaProgram {
     let compiler = SchemaCompiler(load: { _ in nil }, formats: .always, undeclared: .draft2020)
     compiler.compile(document)
     precondition(compiler.problems.isEmpty, "a built-in metaschema is malformed")

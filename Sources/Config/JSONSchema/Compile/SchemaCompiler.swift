@@ -7,6 +7,8 @@ final class SchemaCompiler {
   /// refused.
   static let maximumNodes = 200_000
   private static let hints = 1000
+  /// Maximum number of unknown formats that one program reports. Further ones get no warning.
+  static let maximumUncheckedFormats: Int = 50
 
   private struct Work {
     var target: SchemaTarget
@@ -20,6 +22,8 @@ final class SchemaCompiler {
   /// Number of unknown keywords that are still compared with the known ones. Most unknown keywords
   /// are extensions, not typos, so the search is limited.
   var hintsLeft = SchemaCompiler.hints
+  /// The unknown formats that were reported.
+  var uncheckedFormats: Set<String> = []
   /// Referenced schemas at places where no keyword holds a schema, such as `#/components/X`, with
   /// their dialect. Each is checked against the metaschema by itself, since the check of the whole
   /// document does not reach it.

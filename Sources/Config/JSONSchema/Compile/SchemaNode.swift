@@ -42,7 +42,7 @@ struct SchemaCheck: Sendable {
     case size(Size, Int)
     case uniqueItems
     case pattern(Pattern)
-    case format(Format)
+    case format(Format, in: FormatSet)
     case content(ContentRule)
     case required([String])
     case dependentRequired([(key: String, required: [String])])

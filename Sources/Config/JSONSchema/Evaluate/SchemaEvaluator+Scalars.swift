@@ -22,7 +22,7 @@ extension SchemaEvaluator {
         || fail(
           .pattern, at: value.span, check,
           "\(value.shown()) does not match the pattern '\(pattern.text)'")
-    case .format(let format):
+    case .format(let format, _):
       guard case .string(let text) = value.content else { return true }
       stepsLeft -= text.utf8.count
       return format.matches(text)

@@ -7,8 +7,9 @@ struct SchemaEvaluator {
   enum Wanted { case first, all }
 
   let program: SchemaProgram
-  /// See `SchemaProgram.check(_:textFiles:)`.
+  /// See `SchemaProgram.check(_:textFiles:formats:)`.
   let textFiles: Set<String>
+  private let formats: FormatSet
   private(set) var wanted: Wanted
   var findings: [SchemaFinding] = []
   var stepsLeft: Int
@@ -30,7 +31,11 @@ struct SchemaEvaluator {
   /// Position of the key of each step in `path`; nil for items.
   private var keys: [SourceSpan?] = []
 
-  init(_ program: SchemaProgram, _ wanted: Wanted, steps: Int, textFiles: Set<String> = []) {
+  init(
+    _ program: SchemaProgram, _ wanted: Wanted, steps: Int, textFiles: Set<String>,
+    formats: FormatSet
+  ) {
+    self.formats = formats
     self.textFiles = textFiles
     stepsLeft = steps
     self.program = program
@@ -112,6 +117,7 @@ struct SchemaEvaluator {
       .unevaluatedProperties:
       guard case .map(let members) = value.content else { return true }
       return checkMembers(check, value, members, &evaluated)
+    case .format(_, let set) where set > formats: return true
     case .type, .values, .bound, .multiple, .size, .pattern, .format, .content:
       return isText(value)
         ? checkText(check, value) : defers(check, value) || checkScalar(check, value)

@@ -1,4 +1,4 @@
-/// A value of the keyword `format` (JSON Schema 2020-12 validation §7.3).
+/// A value of the keyword `format` (JSON Schema 2020-12 validation §7.3), or one of configsync's own.
 enum Format: String, Sendable, CaseIterable {
   case dateTime = "date-time"
   case date
@@ -19,6 +19,15 @@ enum Format: String, Sendable, CaseIterable {
   case jsonPointer = "json-pointer"
   case relativeJSONPointer = "relative-json-pointer"
   case regex
+  case cidr
+  case url
+  case hostPort = "host-port"
+  case goDuration = "go-duration"
+
+  /// True if 2019-09 and 2020-12 define the format.
+  var isStandard: Bool { ![.cidr, .url, .hostPort, .goDuration].contains(self) }
+
+  var isInDraft7: Bool { isStandard && self != .duration && self != .uuid }
 
   func matches(_ text: String) -> Bool {
     switch self {
@@ -41,6 +50,10 @@ enum Format: String, Sendable, CaseIterable {
     case .jsonPointer: PointerFormats.isPointer(text)
     case .relativeJSONPointer: PointerFormats.isRelativePointer(text)
     case .regex: (try? Pattern(text)) != nil
+    case .cidr: NetworkFormats.isCIDR(text)
+    case .url: NetworkFormats.isURL(text)
+    case .hostPort: NetworkFormats.isHostAndPort(text)
+    case .goDuration: WrittenDuration.isGo(text)
     }
   }
 
@@ -62,6 +75,10 @@ enum Format: String, Sendable, CaseIterable {
     case .jsonPointer: "/a/0"
     case .relativeJSONPointer: "1/a"
     case .regex: "^[a-z]+$"
+    case .cidr: "10.0.0.0/16"
+    case .url: "https://example.com/path"
+    case .hostPort: "db.example.com:5432"
+    case .goDuration: "1h30m"
     }
   }
 

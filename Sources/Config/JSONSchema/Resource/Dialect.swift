@@ -1,9 +1,9 @@
 /// Draft and vocabularies of a schema, which decide which keywords it has.
 struct Dialect: Hashable, Sendable {
-  enum Draft: Hashable, Sendable { case draft7, draft2020 }
+  enum Draft: Hashable, Sendable { case draft7, draft2019, draft2020 }
 
-  /// A vocabulary of 2020-12, which a metaschema may leave out. Draft-07 has the keywords of all of
-  /// them.
+  /// A vocabulary of 2020-12, which a metaschema may leave out. Earlier drafts have the keywords of
+  /// all of them.
   enum Vocabulary: String, Hashable, Sendable, CaseIterable {
     case core, applicator, unevaluated, validation, content
     case metaData = "meta-data"
@@ -18,6 +18,7 @@ struct Dialect: Hashable, Sendable {
 
   static let draft7 = Dialect(
     draft: .draft7, vocabularies: Set(Vocabulary.allCases).subtracting([.formatAssertion]))
+  static let draft2019 = Dialect(draft: .draft2019, vocabularies: draft2020.vocabularies)
   static let draft2020 = Dialect(
     draft: .draft2020, vocabularies: Set(Vocabulary.allCases).subtracting([.formatAssertion]))
 
@@ -26,6 +27,9 @@ struct Dialect: Hashable, Sendable {
     switch withoutEmptyFragment(uri) {
     case "http://json-schema.org/draft-07/schema", "https://json-schema.org/draft-07/schema":
       draft7
+    case "https://json-schema.org/draft/2019-09/schema",
+      "http://json-schema.org/draft/2019-09/schema":
+      draft2019
     case "https://json-schema.org/draft/2020-12/schema",
       "http://json-schema.org/draft/2020-12/schema",
       // This URI means the latest draft. Generators of Helm schemas write it.
@@ -41,7 +45,7 @@ struct Dialect: Hashable, Sendable {
     for (part, name) in [
       ("json-schema.org/draft-03/", "draft-03"), ("json-schema.org/draft-04/", "draft-04"),
       ("json-schema.org/draft-05/", "draft-05"), ("json-schema.org/draft-06/", "draft-06"),
-      ("json-schema.org/draft/2019-09/", "draft 2019-09"), ("json-schema.org/v1", "v1"),
+      ("json-schema.org/v1", "v1"),
     ] where uri.contains(part) { return name }
     return nil
   }
@@ -61,12 +65,12 @@ struct Dialect: Hashable, Sendable {
     case "allOf", "anyOf", "oneOf": .list
     case "properties", "patternProperties", "definitions": .map
     case "dependencies": .mapOfSchemaOrNames
-    case "items": draft == .draft7 ? .schemaOrList : .schema
-    case "additionalItems": draft == .draft7 ? .schema : nil
-    case "$defs", "dependentSchemas": draft == .draft2020 ? .map : nil
+    case "items": draft == .draft2020 ? .schema : .schemaOrList
+    case "additionalItems": draft == .draft2020 ? nil : .schema
+    case "$defs", "dependentSchemas": draft == .draft7 ? nil : .map
     case "prefixItems": draft == .draft2020 ? .list : nil
     case "unevaluatedItems", "unevaluatedProperties", "contentSchema":
-      draft == .draft2020 ? .schema : nil
+      draft == .draft7 ? nil : .schema
     default: nil
     }
   }

@@ -130,7 +130,7 @@ struct SchemaRegistry {
     problems.append(
       SchemaProblem(
         kind: .draft, span: schema.span, message: "unsupported JSON Schema version: \(name)",
-        hint: "use 2020-12 (https://json-schema.org/draft/2020-12/schema) or draft-07 "
+        hint: "use 2020-12 (https://json-schema.org/draft/2020-12/schema), 2019-09 or draft-07 "
           + "(http://json-schema.org/draft-07/schema#)"))
     return inherited
   }
@@ -208,6 +208,16 @@ struct SchemaRegistry {
         let name = URIReference(text).fragment.flatMap(ConfigPath.unescape), !name.isEmpty
       else { return }
       add(name, id.span, (location, value), to: \.anchors, of: resource)
+    case .draft2019:
+      if let anchor = value["$anchor"], case .string(let name) = anchor.content {
+        add(name, anchor.span, (location, value), to: \.anchors, of: resource)
+      }
+      // `$recursiveAnchor` is a dynamic anchor without a name, which only a resource's root can have.
+      if let anchor = value["$recursiveAnchor"], anchor.content == .boolean(true),
+        location == resources[resource].location
+      {
+        add("", anchor.span, (location, value), to: \.dynamicAnchors, of: resource)
+      }
     case .draft2020:
       if let anchor = value["$anchor"], case .string(let name) = anchor.content {
         add(name, anchor.span, (location, value), to: \.anchors, of: resource)
