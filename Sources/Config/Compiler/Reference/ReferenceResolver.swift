@@ -334,6 +334,11 @@ struct ReferenceResolver {
         hint: "reference one of the keys under it", related: .init(place, "the map starts here"))
       return nil
     case .missing where gaps.contains { $0.covers(target) }: return nil
+    case .missing where reference.lastFilter?.filter == "url":
+      report(
+        .limitReferences, span,
+        "a reference can have at most \(CompilerLimits.referenceFilters) filters")
+      return nil
     case .missing:
       suggestionsLeft -= 1
       let near = suggestionsLeft >= 0 ? keys.near(target, besides: trail.key) : nil

@@ -58,10 +58,12 @@ public struct SARIFReport: Encodable, Sendable {
 
   fileprivate struct Text: Encodable { var text: String }
 
-  /// Returns a message with its braces doubled, since single ones mark arguments (SARIF 2.1.0,
-  /// section 3.11.5).
+  /// Returns a message that stays text. Single braces mark arguments, and `[text](url)` is a link (SARIF 2.1.0,
+  /// sections 3.11.5 and 3.11.6).
   fileprivate static func message(_ text: String) -> Text {
-    Text(text: text.replacing("{", with: "{{").replacing("}", with: "}}"))
+    let escaped: String =
+      text.contains("](") ? text.replacing(/[\[\]\\]/) { "\\" + $0.output } : text
+    return Text(text: escaped.replacing("{", with: "{{").replacing("}", with: "}}"))
   }
 
   fileprivate struct Artifact: Encodable {

@@ -19,6 +19,7 @@ struct RuleReview {
     let mayHideRules: Bool =
       !settings.enforcesSchemas && settings.files.contains(where: \.hasOnlySchema)
       && !settings.files.allSatisfy(\.hasOnlySchema)
+    let directories = LayerDirectories(settings.layers)
     for file in tree.files {
       guard let name: String = rules.name(of: file) else {
         let name = String(file.path.trimmingPrefix(settings.path(ofName: "")))
@@ -28,6 +29,7 @@ struct RuleReview {
         continue
       }
       noteRules(of: name)
+      noteRules(inheriting: name, among: directories)
       if mayHideRules { checkHiddenRule(of: name, by: PublishingRules(settings: enforcing)) }
       checkChartSchema(beside: name, in: tree, plan: plan)
     }
@@ -77,6 +79,20 @@ struct RuleReview {
         unused.remove(index)
       } else {
         overruled.insert(index)
+      }
+    }
+  }
+
+  /// A rule's schema also applies to a layer's file under the name of each namespace that inherits it.
+  private mutating func noteRules(inheriting name: String, among directories: LayerDirectories) {
+    guard !unused.isEmpty, let layer: String = directories.directory(of: name),
+      (rules.encoding(of: name) ?? .raw) != .raw
+    else { return }
+    let inner = String(decoding: name.utf8.dropFirst(layer.utf8.count), as: UTF8.self)
+    for namespace in settings.layers where namespace.directories.contains(layer) {
+      unused = unused.filter {
+        settings.files[$0].schema == nil
+          || !settings.files[$0].match.matches(namespace.namespace + inner)
       }
     }
   }

@@ -51,13 +51,21 @@ extension SettingsReader {
   }
 
   private mutating func layer(_ value: ConfigValue) -> Composition.Layer? {
+    if case .string(let text) = value.content,
+      ConfigPath.segments(of: text).contains(where: {
+        $0.count { $0 == "{" } > PathTemplate.segmentPlaceholders
+      })
+    {
+      invalid(
+        value.span, "a name can have at most \(PathTemplate.segmentPlaceholders) placeholders",
+        hint: "use a directory for one of them, or an entry for each of its values")
+      return nil
+    }
     guard case .string(let text) = value.content, let template = PathTemplate(text) else {
       invalid(
         value.span,
         "expected a relative path in quotes, with placeholders such as {env} instead of wildcards",
-        hint:
-          "a name can't be empty or '..', and has at most \(PathTemplate.segmentPlaceholders) placeholders"
-      )
+        hint: "a name can't be empty or '..'")
       return nil
     }
     return Composition.Layer(template: template, text: text, span: value.span)

@@ -39,6 +39,7 @@ public struct TreeReview: Sendable {
     }
     warnings += keySpace.map { AccessReview.warnings(settings, $0) } ?? []
     warnings += keySpace.map { TreeReview.unusedStagedPatterns(settings, $0) } ?? []
+    warnings += keySpace.map { TreeReview.unusedOwners(in: settings, given: $0) } ?? []
     warnings += TreeReview.namespacesWithoutLayers(settings, in: tree)
     warnings += tree.files.compactMap { AccessReview.misplaced($0, in: tree, by: rules) }
     unpublished = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }
@@ -88,6 +89,24 @@ public struct TreeReview: Sendable {
       return Diagnostic(
         .configUnused, .warning, at: span, "no key matches '\(pattern)', so it stages nothing",
         hint: "write the full key, including the source's prefix")
+    }
+  }
+
+  /// Returns a warning for each entry of `owners` without keys. After a typo there, anyone may change the intended ones.
+  private static func unusedOwners(in settings: Settings, given keys: KeySpace) -> [Diagnostic] {
+    // A source with a filter doesn't see the keys that other entries cover.
+    guard settings.only.isAll else { return [] }
+    return settings.owners.entries.compactMap { prefix, owners in
+      guard keys[prefix] == nil,
+        keys.items.first(from: prefix.appending(""))?.key.isInside(prefix) != true,
+        prefix != prefix.top, !settings.delegated.covers(prefix)
+      else { return nil }
+      return Diagnostic(
+        .configUnused, .warning, at: owners.span,
+        "'\(owners.prefix)' covers no key, so its owners protect nothing yet",
+        hint: owners.prefix.text.contains("*")
+          ? "an entry is a prefix, not a pattern: list each prefix"
+          : "write the start of a key in full, including the source's prefix")
     }
   }
 
