@@ -46,11 +46,12 @@ struct ContentReviewTests {
   }
 
   @Test(arguments: [("timout", 1), ("timeouts", 0), ("Timeout", 0)])
-  func twoUnrelatedFilesGetAtMostOneWarning(name: String, count: Int) {
+  func twoEnvironmentsGetAtMostOneWarning(name: String, count: Int) {
     let tree: SourceTree = configuredTree(
-      settings: "", files: ["a.yaml": "timeout: 1", "b.yaml": name + ": 1"])
+      settings: "", files: ["a/api.yaml": "timeout: 1", "b/api.yaml": name + ": 1"])
     #expect(
-      reviewedDiagnostics(of: tree).map(\.span.file) == Array(repeating: "b.yaml", count: count))
+      reviewedDiagnostics(of: tree).map(\.span.file) == Array(repeating: "b/api.yaml", count: count)
+    )
   }
 
   @Test(arguments: [

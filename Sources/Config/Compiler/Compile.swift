@@ -168,7 +168,7 @@ func compileValues(
 }
 
 extension Compilation {
-  /// Returns the diagnostics about lost layers, and asks for the search that may exempt a rollback from them.
+  /// Returns the diagnostics about lost layers and defaults, and asks for the search that may exempt a rollback from them.
   fileprivate mutating func lostLayers(
     in tree: SourceTree, after history: CommitHistory, cache: CompileCache
   ) -> [Diagnostic] {
@@ -187,8 +187,12 @@ extension Compilation {
     )
     .diagnostics(
       from: last.keySpace, to: keySpace, severity: history.authors == nil ? .warning : .error)
-    if !found.isEmpty { rollbackSearch = RollbackSearch(from: last, to: keySpace) }
+    if found.contains(where: { $0.code == .composeRemoved }) {
+      rollbackSearch = RollbackSearch(from: last, to: keySpace)
+    }
     return found
+      + OrphanedOverrides(in: tree, settings: settings, since: last).warnings(
+        besides: Set(found.map(\.span.file)))
   }
 
   /// Adds the findings of owners, limits of deletions, and policies.
@@ -196,7 +200,7 @@ extension Compilation {
     _ keySpace: KeySpace, in tree: SourceTree, after last: CommitHistory.Published?,
     _ history: CommitHistory, _ cache: CompileCache, _ deadline: JsonnetDeadline
   ) {
-    let policies: PolicyStage = PolicyStage(tree, settings, by: deadline)
+    let policies = PolicyStage(tree, settings, by: deadline)
     let own: KeySpace = cache.keys(of: keySpace, matching: settings.only)
     let live: CommitHistory.Published? = last?.restricted(to: settings.only, cache: cache)
     var search: RollbackSearch? { live.flatMap { RollbackSearch(from: $0, to: own) } }

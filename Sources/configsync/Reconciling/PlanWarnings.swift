@@ -26,7 +26,11 @@ struct PlanWarnings {
     if let head: CommitID = plan.head, try await source.holds(head) {
       live = try await source.tree(of: head)
     }
-    let all: [Diagnostic] = StandingWarnings.warnings(in: tree, after: live, cache: cache)
+    // A plan's own commits have no trailers.
+    let trailers: [CommitFacts.Trailer] =
+      try await (merge?.trailers() ?? []) + source.facts(of: last.facts.commit).trailers
+    let all: [Diagnostic] = StandingWarnings.warnings(
+      in: tree, after: live, trailers: trailers, cache: cache)
     guard !all.isEmpty else { return }
     let standing: StandingWarnings =
       try await merge?.standingWarnings(cache: cache)

@@ -10,8 +10,10 @@ struct ComposedDocument: Sendable {
   /// Paths relative to `root`, the lowest layer first.
   var files: [String]
 
-  /// The value of the placeholder that `init` uses for environments.
-  var environment: String? { row.values["env"] ?? row.values["profile"] }
+  /// The placeholders that `init` uses for environments.
+  static let environmentPlaceholders: [String] = ["env", "profile"]
+
+  var environment: String? { Self.environmentPlaceholders.compactMap { row.values[$0] }.first }
 
   /// The name of its unit. No namespace has a slash.
   var unit: ConfigPath { CompiledUnit.name(ofNamespace: "/" + name) }

@@ -9,7 +9,12 @@ struct LostLayers {
     let path: String
     /// The document or namespace that had the layer.
     let key: ConfigPath
+    /// False for a file of a directory that keeps others. Losing it only gets a warning.
+    var isWholeLayer: Bool = true
   }
+
+  static let consent: String =
+    "if this is intended, add the trailer '\(PruneStage.trailer): true' to the commit message, or '[allow-prune]' to its title"
 
   private let settings: Settings
   private let changes: [ConfigPath: SourceTree.Difference]
@@ -73,6 +78,31 @@ struct LostLayers {
         Loss(path: $0.path, key: settings.prefix.appending(namespace.namespace))
       }
     }
+    losses += differences.filter { $0.old != nil }.flatMap {
+      Self.losses(ofFile: $0, in: new, compiler: compiler)
+    }
+  }
+
+  /// Returns the documents under `layers` that lose a file, and keep one in another layer.
+  private static func losses(
+    ofFile difference: SourceTree.Difference, in tree: SourceTree, compiler: UnitCompiler
+  ) -> [Loss] {
+    let settings: Settings = compiler.settings
+    guard let name: String = PublishingRules(settings: settings).name(ofPath: difference.path),
+      settings.composition(of: name) == nil,
+      let own: String = LayerDirectories(settings.layers).directory(of: name),
+      difference.new.map(compiler.isEmpty) ?? true
+    else { return [] }
+    let stacks = LayerStacks(of: tree, settings: settings, plan: CompositionPlan())
+    let namespaces: [Settings.NamespaceLayers] = settings.layers.filter {
+      $0.directories.contains(own)
+    }
+    return zip(namespaces, compiler.keys(ofFile: difference.path)).compactMap { namespace, key in
+      let hasOthers: Bool = namespace.directories.contains {
+        $0 != own && !stacks.files(in: $0, mergedWith: name).isEmpty
+      }
+      return hasOthers ? Loss(path: difference.path, key: key, isWholeLayer: false) : nil
+    }
   }
 
   /// Returns the layers whose files and documents remain, but that the settings no longer connect.
@@ -114,11 +144,10 @@ struct LostLayers {
         changes[ConfigPath(escaped: loss.path)]?.new == nil ? "removing" : "emptying"
       found.append(
         Diagnostic(
-          .composeRemoved, severity, at: SourceSpan(file: loss.path), key: loss.key,
+          loss.isWholeLayer ? .composeRemoved : .layerRemoved,
+          loss.isWholeLayer ? severity : .warning, at: SourceSpan(file: loss.path), key: loss.key,
           "\(verb) this layer changes " + shortList(of: keys, limit: 3),
-          hint:
-            "restore the layer; if this is intended, add the trailer '\(PruneStage.trailer): true' to the commit message, or '[allow-prune]' to its title"
-        ))
+          hint: "restore the layer; " + Self.consent))
     }
     return found
   }

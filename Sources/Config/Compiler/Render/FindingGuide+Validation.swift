@@ -5,8 +5,15 @@ extension FindingGuide {
     A warning: a JSON file is empty, as after a failed export. It has no keys.
     Restore its content, or write `{}`.
     key.misplaced
-    A warning: no other file has this setting, but others have it one level higher or lower.
+    A warning: a lower layer or related files have this setting one level higher or lower.
     Correct the indentation. If both are intended, set both in this file.
+    key.orphaned
+    A warning: a change removes a setting from a lower layer, and a higher one still sets it. After a rename, that \
+    environment gets the default under the new name.
+    Rename or remove the override. If it should stay, add the trailer `Configsync-Allow-Prune: true`.
+    layer.removed
+    A warning: a file under `layers` was deleted or emptied while another layer has it, and that changes values.
+    Restore the file. If the change is intended, add the trailer `Configsync-Allow-Prune: true`.
     text.conflict
     A warning: a raw file contains the markers of a merge conflict.
     Resolve the conflict.

@@ -80,7 +80,7 @@ public struct FindingGuide: Sendable {
     No change is needed. Here the keys are `/app/cors` and `/app/cors.origins`. With `names: \
     flat` in the rule, no name nests.
     key.misspelled
-    A warning: no other file has this setting, but others have one that is spelled almost the same.
+    A warning: a lower layer or related files lack this setting, but have one that is spelled almost the same.
     Correct the name. If both are intended, set both in this file.
     key.twin
     A warning: a dotted name and a nested one spell the same path, and are published as two keys.
@@ -341,8 +341,9 @@ public struct FindingGuide: Sendable {
     `access.yml`. It would be published instead of read.
     Rename it to `configsync.yaml` or `access.yaml`.
     config.unused
-    A warning: a rule under `files` applies to no file.
-    Write the pattern relative to `root`, such as `*/app.yaml`, and put it before rules that match the same files.
+    A warning: a rule under `files` applies to no file, or an `owners` entry or a policy's pattern covers no key.
+    Write a file pattern relative to `root`, such as `*/app.yaml`, and put it before rules that match the same files. \
+    Write keys in full.
     config.invalid
     A setting in `configsync.yaml` or `access.yaml` has an invalid value, `apiVersion` is \
     missing, or a rule's encoding doesn't fit its file.

@@ -1,7 +1,7 @@
 package import ConfigModel
 import Jsonnet
 
-/// The warnings about values and their paths. They compare all files, so a compilation doesn't wait for them.
+/// The warnings about values and their paths. They compare files, so a compilation doesn't wait for them.
 enum ContentReview {
   static func warnings(in tree: SourceTree, settings: Settings, cache: CompileCache) -> [Diagnostic]
   {
@@ -14,47 +14,29 @@ enum ContentReview {
       $0.encoding != .raw && !$0.isJsonnet
     }
     let outlines: [FileOutline] = files.inParallel { compiler.outline(of: $0) }
-    let order = LayerOrder(of: files, settings: settings, plan: plan)
-    let relaxed = Set(files.filter { $0.reading.convention == .spring }.map(\.file.path))
-    let paths = NearPaths(
-      in: outlines.map(\.documents), relaxedFiles: relaxed, lowerLayers: order.files(below:))
-    return (outlines.flatMap(\.warnings) + paths.warnings).uniqueFindings()
-  }
-}
-
-/// Says which files a file overrides.
-private struct LayerOrder {
-  private let files: [PublishedFile]
-  private let settings: Settings
-  private let plan: CompositionPlan
-  private let directories: LayerDirectories
-  /// The files of `compose` by name, and the others by name without the extension.
-  private var indices: [String: Int32] = [:]
-
-  init(of files: [PublishedFile], settings: Settings, plan: CompositionPlan) {
-    self.files = files
-    self.settings = settings
-    self.plan = plan
-    directories = LayerDirectories(settings.layers)
-    for (index, file) in files.enumerated()
-    where !settings.layers.isEmpty || !plan.documents.isEmpty {
-      indices[
-        plan.users[ExactText(file.name)] == nil ? ConfigPath.stem(of: file.name) : file.name] =
-        Int32(index)
+    let lower: [[Int]] = lowerLayers(
+      of: files, in: LayerStacks(of: tree, settings: settings, plan: plan))
+    let overrides: [[Diagnostic]] = files.indices.filter { !lower[$0].isEmpty }.inParallel { file in
+      NearPaths(in: outlines[file], over: lower[file].map { outlines[$0] }).warnings
     }
+    let related: [[Diagnostic]] = RelatedFiles.groups(of: files, settings: settings, plan: plan)
+      .inParallel { group in
+        let positions: [Int: Int32] = Dictionary(uniqueKeysWithValues: zip(group, 0...))
+        let layers: [Set<Int32>] = group.map { Set(lower[$0].compactMap { positions[$0] }) }
+        return NearPaths(among: group.map { outlines[$0] }) { layers[Int($0)] }.warnings
+      }
+    var reported: Set<SourceSpan> = []
+    return outlines.flatMap(\.warnings).uniqueFindings()
+      + (overrides + related).joined().filter { reported.insert($0.span).inserted }
   }
 
-  func files(below index: Int32) -> Set<Int32> {
-    let file: PublishedFile = files[Int(index)]
-    var names: [String] = (plan.users[ExactText(file.name)] ?? []).flatMap { document in
-      plan.documents[document].files.prefix { $0 != file.name }
-    }
-    if let directory: String = directories.directory(of: file.name) {
-      names += settings.layers.filter { $0.directories.contains(directory) }
-        .flatMap { $0.directories.prefix { $0 != directory } }
-        .map { $0 + "/" + ConfigPath.stem(of: file.path(in: directory)) }
-    }
-    return Set(names.compactMap { indices[$0] })
+  /// Returns, for each file, the indices of those that it overrides.
+  private static func lowerLayers(of files: [PublishedFile], in stacks: LayerStacks) -> [[Int]] {
+    let names: [[String]] = files.inParallel { stacks.files(below: $0.name) }
+    guard names.contains(where: { !$0.isEmpty }) else { return names.map { _ in [] } }
+    let indices: [ExactText: Int] = Dictionary(
+      uniqueKeysWithValues: zip(files.map { ExactText($0.name) }, 0...))
+    return names.map { $0.compactMap { indices[ExactText($0)] } }
   }
 }
 

@@ -8,6 +8,17 @@ struct FileOutline: Sendable {
   let warnings: [Diagnostic]
   /// The approximate size in memory.
   let byteCount: Int
+  /// True if all spellings of a `PropertyName` mean the same.
+  let hasRelaxedNames: Bool
+
+  static let empty = FileOutline()
+
+  private init() {
+    documents = []
+    warnings = []
+    byteCount = 0
+    hasRelaxedNames = false
+  }
 
   init(of file: PublishedFile, parsed: ParsedFile) {
     let values: [ConfigValue] =
@@ -18,6 +29,7 @@ struct FileOutline: Sendable {
       }
     warnings = Array(values.flatMap(MalformedURLs.warnings).prefix(CompilerLimits.lineWarnings))
     let isSpring: Bool = file.reading.convention == .spring
+    hasRelaxedNames = isSpring
     let whole: [ConfigValue] = isSpring ? values.map(Self.asProperties) : values
     let nodes: Int = whole.reduce(0) { $0 + Self.nodeCount(of: $1) }
     // Only aliases give a file more nodes than bytes. They share their storage, which a copy would expand.

@@ -1,7 +1,7 @@
 import ConfigModel
 
-/// Warnings about a setting that no other file has, and that is one letter or one level from a setting that others
-/// do have. They quote no values.
+/// Warnings about a setting that only one of some files has, and that is one letter or one level from a setting that
+/// the others do have. They quote no values.
 struct NearPaths {
   /// The most names in one map that are compared with each other. Beyond that, its names are data.
   private static let siblingLimit: Int = 1_000
@@ -11,35 +11,49 @@ struct NearPaths {
   private static let placeLimit: Int = 2
 
   private(set) var warnings: [Diagnostic] = []
-  private var index: PathIndex
+  private let index: PathIndex
   private var stepsLeft: Int = NearPaths.stepLimit
   /// The nodes with each name.
   private var places: [ExactText: [Int]] = [:]
   private let lowerLayers: (Int32) -> Set<Int32>
+  /// The start of the message about a path that the other files lack.
+  private let absence: String
 
-  /// - Parameters:
-  ///   - files: the documents of each file.
-  ///   - relaxedFiles: the paths of Spring's files.
-  ///   - lowerLayers: returns the indices of the files that a file overrides.
-  init(
-    in files: [[ConfigValue]], relaxedFiles: Set<String>,
+  /// Compares an override with its lower layers.
+  init(in override: FileOutline, over layers: [FileOutline]) {
+    let own = Int32(layers.count)
+    self.init(
+      in: layers + [override], checking: own..<own + 1, absence: "no lower layer has",
+      lowerLayers: { $0 == own ? Set(0..<own) : [] })
+  }
+
+  /// Compares files with each other.
+  ///
+  /// - Parameter lowerLayers: returns the indices of the files that a file overrides.
+  init(among files: [FileOutline], lowerLayers: @escaping (Int32) -> Set<Int32>) {
+    self.init(
+      in: files, checking: 0..<Int32(files.count), absence: "no related file has",
+      lowerLayers: lowerLayers)
+  }
+
+  private init(
+    in files: [FileOutline], checking checked: Range<Int32>, absence: String,
     lowerLayers: @escaping (Int32) -> Set<Int32>
   ) {
     self.lowerLayers = lowerLayers
-    index = PathIndex(relaxedFiles: relaxedFiles)
-    for (file, documents) in files.enumerated() {
-      for document in documents { index.add(document, of: Int32(file)) }
-    }
+    self.absence = absence
+    index = PathIndex(of: files)
     let nodes: [PathIndex.Node] = index.nodes
     // Everything below a new name is new as well, so only the outermost is compared.
     let unique: [Int] = nodes.indices.filter {
       nodes[$0].files.count == 1 && nodes[nodes[$0].parent].files.count != 1
+        && checked.contains(nodes[$0].files[0])
     }
     guard !unique.isEmpty else { return }
     places = Dictionary(grouping: nodes.indices) { nodes[$0].identity }
     for node in unique where stepsLeft > 0 && nodes[node].name != PathIndex.item {
       let lower: Set<Int32> = lowerLayers(nodes[node].files[0])
-      let documents: [ConfigValue] = files[Int(nodes[node].files[0])]
+      let documents: [ConfigValue] = files[Int(nodes[node].files[0])].documents
       if let warning: Diagnostic = misspelling(node, in: documents, over: lower)
         ?? misplacement(node, in: documents, over: lower)
       {
@@ -77,7 +91,7 @@ struct NearPaths {
     return Diagnostic(
       .keyMisspelled, .warning, at: own.span,
       isInherited(meant, from: lower)
-        ? "'\(own.name)' overrides nothing" : "no other file has '\(index.text(of: node))'",
+        ? "'\(own.name)' overrides nothing" : "\(absence) '\(index.text(of: node))'",
       hint:
         "did you mean '\(index.text(of: meant))'\(isLonger ? ", or is that the misspelled name" : "")?",
       related: [.init(index.nodes[meant].span, "'\(name)' is defined here")])
@@ -92,10 +106,10 @@ struct NearPaths {
     guard own.isMap == other.isMap,
       !other.files.allSatisfy({ lowerLayers($0).contains(own.files[0]) })
     else { return false }
-    guard other.files.count == 1 else { return true }
-    // One file stands against another. Services may differ in plurals and in style, and a pair gets one warning.
+    guard definitionCount(of: sibling) == 1 else { return true }
+    // One service stands against another. They may differ in plurals and in style, and a pair gets one warning.
     return names[0] != names[1] && names[0] + "s" != names[1] && names[1] + "s" != names[0]
-      && (own.name.count, sibling) < (other.name.count, node)
+      && (other.files.count > 1 || (own.name.count, sibling) < (other.name.count, node))
   }
 
   // MARK: - One level
@@ -134,7 +148,7 @@ struct NearPaths {
   private func warning(of node: Int, meaning candidates: [Int]) -> Diagnostic {
     Diagnostic(
       .keyMisplaced, .warning, at: index.nodes[node].span,
-      "no other file has '\(index.text(of: node))'",
+      "\(absence) '\(index.text(of: node))'",
       hint: "did you mean "
         + candidates.prefix(Self.placeLimit).map { "'\(index.text(of: $0))'" }.joined(
           separator: " or ") + "?",
@@ -167,6 +181,12 @@ struct NearPaths {
   }
 
   // MARK: - Files
+
+  /// Returns 1 if all files with a path inherit it from one of them, and otherwise more.
+  private func definitionCount(of node: Int) -> Int {
+    index.nodes[node].files.lazy.filter { !isInherited(node, from: lowerLayers($0)) }.prefix(2)
+      .reduce(0) { count, _ in count + 1 }
+  }
 
   private func isInherited(_ node: Int, from lower: Set<Int32>) -> Bool {
     !lower.isEmpty && index.nodes[node].files.contains(where: lower.contains)

@@ -1,6 +1,6 @@
 import ConfigModel
 
-/// The paths of the settings in all files, as a tree. All items of a list share one node.
+/// The paths of the settings in some files, as a tree. All items of a list share one node.
 struct PathIndex {
   struct Node {
     let parent: Int
@@ -29,15 +29,14 @@ struct PathIndex {
     Node(parent: 0, name: "", identity: ExactText(""), span: SourceSpan(file: ""), isMap: true)
   ]
   private var edges: [Edge: Int] = [:]
-  /// The files in which all spellings of a `PropertyName` mean the same.
-  private let relaxedFiles: Set<String>
+  /// See `FileOutline.hasRelaxedNames`. It holds for the file that is being added.
+  private var hasRelaxedNames: Bool = false
 
-  init(relaxedFiles: Set<String>) { self.relaxedFiles = relaxedFiles }
-
-  /// Returns what identifies a name within its map.
-  private func identity(of name: String, at span: SourceSpan) -> ExactText {
-    !relaxedFiles.isEmpty && relaxedFiles.contains(span.file)
-      ? PropertyName.identity(of: name) : ExactText(name)
+  init(of files: [FileOutline]) {
+    for (index, file) in files.enumerated() {
+      hasRelaxedNames = file.hasRelaxedNames
+      for document in file.documents { add(document, of: Int32(index)) }
+    }
   }
 
   func child(of parent: Int, namedLike node: Int) -> Int? {
@@ -53,7 +52,7 @@ struct PathIndex {
   }
 
   /// Adds the paths in a value. Files must come in the order of their indices.
-  mutating func add(_ value: ConfigValue, of file: Int32, below parent: Int = 0) {
+  private mutating func add(_ value: ConfigValue, of file: Int32, below parent: Int = 0) {
     switch value.content {
     case .map(let members):
       for member in members {
@@ -70,7 +69,8 @@ struct PathIndex {
   private mutating func add(
     _ value: ConfigValue, named name: String, at span: SourceSpan, of file: Int32, below parent: Int
   ) {
-    let edge = Edge(parent: parent, name: identity(of: name, at: span))
+    let edge = Edge(
+      parent: parent, name: hasRelaxedNames ? PropertyName.identity(of: name) : ExactText(name))
     let node: Int = edges[edge] ?? nodes.count
     if node == nodes.count {
       guard node < Self.limit else { return }

@@ -1,0 +1,53 @@
+import ConfigModel
+
+/// Says which files of a tree are merged over which, under `layers` and `compose`. Names are relative to `root`.
+struct LayerStacks: Sendable {
+  private let tree: SourceTree
+  private let settings: Settings
+  private let plan: CompositionPlan
+  private let directories: LayerDirectories
+
+  init(of tree: SourceTree, settings: Settings, plan: CompositionPlan) {
+    self.tree = tree
+    self.settings = settings
+    self.plan = plan
+    directories = LayerDirectories(settings.layers)
+  }
+
+  /// Returns the files that a file overrides in any document, sorted.
+  func files(below name: String) -> [String] {
+    files(beside: name) { stack, position in stack[..<position] }
+  }
+
+  /// Returns the files that override a file in any document, sorted.
+  func files(above name: String) -> [String] {
+    files(beside: name) { stack, position in stack[(position + 1)...] }
+  }
+
+  /// Returns the files of a layer's directory that are merged with a file, which itself may be missing.
+  func files(in directory: String, mergedWith name: String) -> [String] {
+    guard let own: String = directories.directory(of: name) else { return [] }
+    let stem: String =
+      directory
+      + ConfigPath.stem(of: String(decoding: name.utf8.dropFirst(own.utf8.count), as: UTF8.self))
+    let rules = PublishingRules(settings: settings)
+    return tree.files(below: settings.path(ofName: stem)).compactMap(rules.name).filter {
+      ConfigPath.stem(of: $0) == stem && directories.directory(of: $0) == directory
+        && rules.encoding(of: $0) != nil
+    }
+  }
+
+  private func files(beside name: String, taking part: ([String], Int) -> ArraySlice<String>)
+    -> [String]
+  {
+    func others(in stack: [String], than element: String) -> ArraySlice<String> {
+      stack.firstIndex(of: element).map { part(stack, $0) } ?? []
+    }
+    if let users: [Int] = plan.users[ExactText(name)] {
+      return Set(users.flatMap { others(in: plan.documents[$0].files, than: name) }).sorted()
+    }
+    guard let own: String = directories.directory(of: name) else { return [] }
+    return Set(settings.layers.flatMap { others(in: $0.directories, than: own) }).sorted()
+      .flatMap { files(in: $0, mergedWith: name) }
+  }
+}

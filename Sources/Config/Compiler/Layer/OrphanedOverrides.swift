@@ -1,0 +1,108 @@
+import ConfigModel
+import Jsonnet
+
+/// Warnings about overrides whose default a change removes, as a rename that forgets an environment does.
+/// They quote no values.
+struct OrphanedOverrides {
+  /// The indices of the files in a comparison. Further ones are the lower layers that remain.
+  private enum Role: Int32 { case newOverride, oldOverride, oldDefault }
+
+  private let old: Side
+  private let new: Side
+
+  init(
+    in tree: SourceTree, settings: Settings, since last: CommitHistory.Published
+  ) {
+    old = Side(of: last.tree, settings: last.settings)
+    new = Side(of: tree, settings: settings)
+  }
+
+  /// - Parameter reported: the paths of the layers whose loss has a diagnostic of its own.
+  /// - Complexity: O(*m*) in the bytes of changed layers, unless one of them loses a name.
+  func warnings(besides reported: Set<String>) -> [Diagnostic] {
+    let shrunk: [(name: String, outline: FileOutline)] = new.tree.differences(from: old.tree)
+      .compactMap { difference in
+        guard !reported.contains(difference.path),
+          let name: String = old.layerName(ofPath: difference.path),
+          let before: FileOutline = old.outline(of: name),
+          losesNames(before, in: new.outline(of: name))
+        else { return nil }
+        return (name, before)
+      }
+    guard !shrunk.isEmpty else { return [] }
+    let oldStacks: LayerStacks = old.stacks()
+    let newStacks: LayerStacks = new.stacks()
+    let found: [Diagnostic] = shrunk.flatMap { name, defaults in
+      oldStacks.files(above: name).flatMap { override in
+        warnings(
+          in: override, over: defaults, named: name, remaining: newStacks.files(below: override))
+      }
+    }
+    return Array(found.uniqueByPlace().prefix(CompilerLimits.diagnosticsPerFile))
+  }
+
+  private func losesNames(_ before: FileOutline, in after: FileOutline?) -> Bool {
+    PathIndex(of: [after, before].map { $0 ?? .empty }).nodes.contains { $0.files == [1] }
+  }
+
+  private func warnings(
+    in override: String, over defaults: FileOutline, named name: String, remaining: [String]
+  ) -> [Diagnostic] {
+    guard let after: FileOutline = new.outline(of: override),
+      let before: FileOutline = old.outline(of: override)
+    else { return [] }
+    let index = PathIndex(of: [after, before, defaults] + remaining.compactMap(new.outline))
+    let orphaned: [Int32] = [Role.newOverride, .oldOverride, .oldDefault].map(\.rawValue)
+    var found: [Diagnostic] = []
+    var open: [Int] = index.nodes[0].children
+    // A list replaces the inherited one as a whole, so its items override nothing.
+    while let node: Int = open.popLast() {
+      guard index.nodes[node].name != PathIndex.item else { continue }
+      guard index.nodes[node].files == orphaned else {
+        open += index.nodes[node].children
+        continue
+      }
+      found.append(
+        Diagnostic(
+          .keyOrphaned, .warning, at: index.nodes[node].span,
+          "'\(index.text(of: node))' is still set here, but its default was removed from '\(name)'",
+          hint: "rename or remove it here, too; " + LostLayers.consent))
+    }
+    return found
+  }
+
+  /// One of the two trees.
+  private struct Side {
+    let tree: SourceTree
+    private let settings: Settings
+    private let directories: LayerDirectories
+    private let compiler: UnitCompiler
+
+    init(of tree: SourceTree, settings: Settings) {
+      self.tree = tree
+      self.settings = settings
+      directories = LayerDirectories(settings.layers)
+      // A cache keeps one version of each file, so the two trees would evict each other's.
+      compiler = UnitCompiler(tree, settings, CompileCache(), by: JsonnetDeadline())
+    }
+
+    func stacks() -> LayerStacks {
+      LayerStacks(of: tree, settings: settings, plan: CompositionPlan(settings, in: tree))
+    }
+
+    func layerName(ofPath path: String) -> String? {
+      PublishingRules(settings: settings).name(ofPath: path).flatMap {
+        directories.directory(of: $0) != nil || settings.composition(of: $0) != nil ? $0 : nil
+      }
+    }
+
+    /// Returns nil if a file is missing, raw or not published.
+    func outline(of name: String) -> FileOutline? {
+      // The compilation has reported these.
+      var known: [Diagnostic] = []
+      return tree.file(at: settings.path(ofName: name))
+        .flatMap { compiler.published($0, &known) }
+        .flatMap { $0.encoding == .raw ? nil : compiler.outline(of: $0) }
+    }
+  }
+}
