@@ -19,7 +19,7 @@ extension SetCommand {
     let site: Delivery.Site = try await delivery.locate { _ in
       Delivery.Clues(key: ConfigPath(key: name.hasPrefix("/") ? name : "/" + name))
     }
-    let cache = CompileCache()
+    let cache = CompileCache(for: .review)
     var remote: DeliveryBranch = try await delivery.destination(at: site)
     if site.status?.isContained(in: remote.tip, of: site.repository) == false {
       try await delivery.completeHistory(of: remote)

@@ -150,7 +150,7 @@ struct SetCommand: AsyncParsableCommand {
     let lock: Int32 = open(repository.gitDirectory, O_RDONLY | O_CLOEXEC)
     defer { close(lock) }
     flock(lock, LOCK_EX)
-    let cache = CompileCache()
+    let cache = CompileCache(for: .review)
     let tree: SourceTree = try await JudgedTree.workingTree(of: repository)
     let edit: KeyEdit = try edit(tree, of: repository, cache: cache)
     let report = SetReport(edit, in: repository.directory, form: form, style: color.style())

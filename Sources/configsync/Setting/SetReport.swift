@@ -29,6 +29,7 @@ struct SetReport {
   }
 
   let edit: KeyEdit
+  private let addedWarnings: [Diagnostic]
   private let directory: SourceDirectory
   private let form: OutputOptions
   private let style: HumanRenderer.Style
@@ -47,6 +48,7 @@ struct SetReport {
     _ edit: KeyEdit, in directory: SourceDirectory, form: OutputOptions, style: HumanRenderer.Style
   ) {
     self.edit = edit
+    addedWarnings = edit.addedWarnings()
     self.directory = directory
     self.form = form
     self.style = style
@@ -63,11 +65,8 @@ struct SetReport {
 
   /// The warnings that the edit adds.
   private var warnings: [String] {
-    let known = Set(edit.before.diagnostics.map { $0.span.file + $0.message })
-    return edit.after.diagnostics.filter {
-      $0.severity == .warning && !known.contains($0.span.file + $0.message)
-    }
-    .map { "\(text(of: $0.span)): \($0.message) [\($0.code.rawValue)]" } + edit.warnings
+    addedWarnings.map { "\(text(of: $0.span)): \($0.message) [\($0.code.rawValue)]" }
+      + edit.warnings
       + [coverage?.warning].compactMap(\.self) + forecasts.flatMap(\.warnings).uniqued(by: \.self)
   }
 

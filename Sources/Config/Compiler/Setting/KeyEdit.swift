@@ -22,6 +22,7 @@ package struct KeyEdit: Sendable {
   package private(set) var files: [String] = []
   /// The consequences that the changed values don't show.
   package private(set) var warnings: [String] = []
+  private let original: SourceTree
   private let request: KeyRequest
   private let cache: CompileCache
 
@@ -34,6 +35,7 @@ package struct KeyEdit: Sendable {
     self.request = request
     self.cache = cache
     self.tree = tree
+    original = tree
     before = compileValues(tree, cache: cache)
     after = before
     guard request.assignments.count <= KeyRequest.assignmentLimit else {
@@ -81,6 +83,14 @@ package struct KeyEdit: Sendable {
   /// The changed keys and, for a document, its changed fields.
   package var changedFields: [ConfigPath] {
     (after.keySpace ?? .empty).changedFields(since: before.knownKeys ?? .empty)
+  }
+
+  /// Returns the warnings that `validate` has for the edited files, and not for the original ones.
+  package func addedWarnings() -> [Diagnostic] {
+    guard !files.isEmpty else { return [] }
+    let all: [Diagnostic] = StandingWarnings.warnings(in: tree, after: original, cache: cache)
+    return all.isEmpty
+      ? [] : StandingWarnings(in: [original], cache: cache).added(among: all, in: tree)
   }
 
   /// Returns the commit message. It has no values, since people who may not read the keys can see it.
