@@ -200,7 +200,7 @@ extension Compilation {
     _ keySpace: KeySpace, in tree: SourceTree, after last: CommitHistory.Published?,
     _ history: CommitHistory, _ cache: CompileCache, _ deadline: JsonnetDeadline
   ) {
-    let policies = PolicyStage(tree, settings, by: deadline)
+    let policies = PolicyStage(tree, settings, cache: cache, by: deadline)
     let own: KeySpace = cache.keys(of: keySpace, matching: settings.only)
     let live: CommitHistory.Published? = last?.restricted(to: settings.only, cache: cache)
     var search: RollbackSearch? { live.flatMap { RollbackSearch(from: $0, to: own) } }

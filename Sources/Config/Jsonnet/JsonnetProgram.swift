@@ -5,12 +5,25 @@ public struct JsonnetProgram: Sendable {
   public var source: [UInt8]
   /// The variables that `std.extVar` returns.
   public var variables: [(name: String, value: String)]
+  /// The function behind `std.native('configsync')`; nil if the program may not call it.
+  public var host: JsonnetHostFunction?
 
   public init(name: String, source: [UInt8], variables: [(name: String, value: String)]) {
     self.name = name
     self.source = source
     self.variables = variables
   }
+}
+
+/// A function that runs outside the evaluator. Its argument and its value are strings without a NUL.
+public typealias JsonnetHostFunction =
+  @Sendable (_ argument: [UInt8]) throws(JsonnetHostError) -> String
+
+/// The reason why a host function has no value. It becomes the program's error.
+public struct JsonnetHostError: Error {
+  let message: String
+
+  public init(_ message: String) { self.message = message }
 }
 
 /// The result of looking for an import.

@@ -62,14 +62,15 @@ extension InitCommand {
       "policies/replicas.jsonnet",
       #"""
       // Validates each commit. config holds its keys, and previous holds the previous commit's.
+      // The policy gets only the keys that match the next line's patterns, or all without that line.
+      // configsync:keys /**/replicas
       function(config, previous) [
         {
           key: key,
           message: 'replicas may at most double from one commit to the next',
         }
         for key in std.objectFields(config)
-        if std.endsWith(key, '/replicas') && key in previous
-           && config[key] > 2 * previous[key]
+        if key in previous && config[key] > 2 * previous[key]
       ]
 
       """#

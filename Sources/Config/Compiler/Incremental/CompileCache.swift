@@ -96,7 +96,7 @@ public final class CompileCache: Sendable {
   /// The number of cached results.
   var entryCount: Int {
     files.count + parsed.count + checks.count + identifiers.count + programs.count
-      + outlines.count + schemas.withLock { $0.count }
+      + outlines.count + policies.count + schemas.withLock { $0.count }
   }
 
   /// Removes the results for files that none of the trees has, so that the cache follows the size of
@@ -107,6 +107,7 @@ public final class CompileCache: Sendable {
     parsed.removeAll { key, _ in isGone(key.path) }
     outlines.removeAll { key, _ in isGone(key.path) }
     programs.removeAll { key, _ in isGone(key.path) }
+    policies.removeAll { key, _ in isGone(key.path) }
     let kept: Set<ObjectIdentifier> = schemas.withLock { table in
       table = table.filter { !isGone($0.key) }
       return Set(table.values.map(ObjectIdentifier.init))
@@ -133,6 +134,8 @@ public final class CompileCache: Sendable {
   /// For each content of a file its `$id`, or the fact that it has none.
   private let identifiers = CacheTable<Identified, Identified, SchemaIdentifiers.Found>()
   private let programs = CacheTable<ConfigPath, JsonnetStage.Key, JsonnetStage.Memory>()
+  /// The latest evaluation of each policy.
+  let policies = CacheTable<ConfigPath, JsonnetStage.Key, PolicyEvaluation>()
 
   private let storage: (any CompileStorage)?
   let purpose: Purpose
@@ -157,7 +160,7 @@ public final class CompileCache: Sendable {
   package let only: KeyFilter
   /// The cache that holds the results; nil if this one does.
   private let base: CompileCache?
-  private let lastFiltered = Mutex<FilteredKeys?>(nil)
+  private let lastFiltered = Mutex<FilteredKeys<KeyFilter>?>(nil)
 
   /// The cache with the same results, whose compilations return all keys.
   package var unfiltered: CompileCache { base ?? self }

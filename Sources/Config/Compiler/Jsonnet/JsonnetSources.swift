@@ -4,16 +4,18 @@ import Jsonnet
 /// Loads the files that Jsonnet programs import from a tree.
 final class JsonnetSources {
   private let tree: SourceTree
-  /// Additional sources that have no file, by the path that imports them.
-  private let extra: [String: [UInt8]]
+  /// Additional sources that have no file, by the path that imports them from the top directory.
+  var extra: [String: [UInt8]] = [:]
+  /// Nil for programs whose values are published, which must not depend on configsync's version.
+  let library: PolicyLibrary?
   private(set) var texts: [ConfigPath: SourceText] = [:]
   /// The first file that could not be read. A failure without that file says nothing about the
   /// repository.
   private(set) var unread: Diagnostic?
 
-  init(_ tree: SourceTree, extra: [String: [UInt8]] = [:]) {
+  init(_ tree: SourceTree, library: PolicyLibrary? = nil) {
     self.tree = tree
-    self.extra = extra
+    self.library = library
   }
 
   /// Returns the text of a file; nil if it can't be used, which is added to the findings.
@@ -56,8 +58,36 @@ final class JsonnetSources {
     return ConfigPath(escaped: path)
   }
 
+  /// Returns a value with the files that it was made from; nil if a change of one of them could go unnoticed.
+  func memory(of value: JsonnetValue, importing imports: Set<JsonnetResult.ImportRequest>)
+    -> JsonnetStage.Memory?
+  {
+    var memory = JsonnetStage.Memory(imports: [:], objects: [:], value: value)
+    for request in imports {
+      let path: ConfigPath? = path(of: request)
+      memory.imports.updateValue(path, forKey: request)
+      guard let path else { continue }
+      guard let object: String = objectID(at: path) else { return nil }
+      memory.objects[path] = object
+    }
+    return memory
+  }
+
+  /// Returns true if all imports still lead to the same files with the same content.
+  func isCurrent(_ memory: JsonnetStage.Memory) -> Bool {
+    memory.imports.allSatisfy { request, known in
+      guard path(of: request) == known else { return false }
+      return known.map { objectID(at: $0) == memory.objects[$0] } ?? true
+    }
+  }
+
   func load(_ folder: String, _ path: String) -> JsonnetImport {
     if folder.isEmpty, let bytes = extra[path] { return .found(path: path, bytes: bytes) }
+    if path == PolicyLibrary.path {
+      return library == nil
+        ? .missing("only policies and their tests can import it")
+        : .found(path: path, bytes: PolicyLibrary.source)
+    }
     guard !path.hasPrefix("/") else {
       return .missing("import paths must be relative to the importing file")
     }

@@ -141,27 +141,14 @@ final class JsonnetStage {
   // MARK: - Memory
 
   private func remember(_ value: JsonnetValue, _ key: Key, _ result: JsonnetResult) {
-    var memory = Memory(imports: [:], objects: [:], value: value)
-    for request in result.imports {
-      let path = sources.path(of: request)
-      memory.imports.updateValue(path, forKey: request)
-      guard let path else { continue }
-      // Without its object id, a later change of the imported file would go unnoticed.
-      guard let object = sources.objectID(at: path) else { return }
-      memory.objects[path] = object
-    }
+    guard let memory: Memory = sources.memory(of: value, importing: result.imports) else { return }
     memories[key.path] = memory
     cache.remember(memory, for: key, bytes: (try? result.value.get().count) ?? 0)
   }
 
   /// Returns true if all imports still lead to the same files with the same content. The program's
   /// own file is not checked.
-  func isCurrent(_ memory: Memory) -> Bool {
-    memory.imports.allSatisfy { request, path in
-      guard sources.path(of: request) == path else { return false }
-      return path.map { sources.objectID(at: $0) == memory.objects[$0] } ?? true
-    }
-  }
+  func isCurrent(_ memory: Memory) -> Bool { sources.isCurrent(memory) }
 }
 
 extension JsonnetResult {

@@ -7,13 +7,6 @@ enum PolicyInput {
   static let previous = "configsync:previous"
   static let program = "configsync:policy"
 
-  /// Returns a program that calls a policy.
-  ///
-  /// - Parameter file: the path of the policy, as a Jsonnet string.
-  static func call(_ file: String) -> String {
-    "(import \(file))(import \"\(config)\", import \"\(previous)\")"
-  }
-
   /// Returns a Jsonnet object with a field for each key, such as `/production/database/pool/size`.
   ///
   /// Hidden fields give the same values as nested objects: `config.production.database.pool.size`.

@@ -10,9 +10,12 @@ struct PolicyStage {
   private let settings: Settings
   private(set) var diagnostics: [Diagnostic] = []
 
+  private let cache: CompileCache
   private let deadline: JsonnetDeadline
 
-  init(_ tree: SourceTree, _ settings: Settings, by deadline: JsonnetDeadline) {
+  init(_ tree: SourceTree, _ settings: Settings, cache: CompileCache, by deadline: JsonnetDeadline)
+  {
+    self.cache = cache
     self.deadline = deadline
     self.tree = tree
     self.settings = settings
@@ -28,31 +31,65 @@ struct PolicyStage {
   /// Adds the findings of all policies.
   ///
   /// - Parameter previous: the keys of the last published commit; empty if there is none.
-  /// - Complexity: O(*n*) in the bytes of both key spaces for each policy, and the cost of the
-  ///   policies.
+  /// - Complexity: for each policy whose inputs have changed, O(*n*) in the bytes of the keys that it gets, and
+  ///   its own cost.
   mutating func check(_ config: KeySpace, previous: KeySpace) {
-    let files = policies()
-    guard !files.isEmpty else { return }
-    let sources = JsonnetSources(
-      tree,
-      extra: [
-        PolicyInput.config: PolicyInput.source(of: config),
-        PolicyInput.previous: PolicyInput.source(of: previous),
-      ])
-    let programs = files.map { file in
-      JsonnetProgram(
-        name: PolicyInput.program,
-        source: Array(PolicyInput.call(JsonnetEvaluator.quoted(file.path)).utf8),
-        variables: [("namespace", ""), ("file", file.path), ("source", settings.name)])
-    }
-    // All programs have the same name, so each is evaluated alone.
-    for (file, program) in zip(files, programs) {
-      guard
-        let result = JsonnetEvaluator.evaluate([program], by: deadline, load: sources.load).first
-      else {
+    let sources = JsonnetSources(tree, library: PolicyLibrary())
+    for file in policies() {
+      // The evaluation reports a file that can't be read.
+      var unread: [Diagnostic] = []
+      let bytes: [UInt8] = sources.read(file, &unread) ?? []
+      let declared = DeclaredKeys(in: SourceText(file: file.path, bytes: bytes))
+      guard declared.errors.isEmpty else {
+        diagnostics += declared.errors
         continue
       }
-      read(result, of: file.path, sources, config)
+      let path = ConfigPath(escaped: file.path)
+      let key: JsonnetStage.Key? = file.objectID.map {
+        JsonnetStage.Key(path: path, objectID: $0, namespace: .bareRoot, source: settings.name)
+      }
+      let earlier: PolicyEvaluation? = key.flatMap { cache.policies.find(path, of: $0) }
+      let arguments = PolicyArguments(
+        config: config, previous: previous, declared: declared, after: earlier?.arguments)
+      diagnostics += declared.warnings(given: arguments.config)
+      var memory: JsonnetStage.Memory? = earlier.flatMap {
+        arguments.hasValues(of: $0.arguments) && sources.isCurrent($0.memory) ? $0.memory : nil
+      }
+      if let memory {
+        read(memory.value, of: file.path, config)
+      } else {
+        memory = evaluate(file.path, with: arguments, sources: sources, config: config)
+      }
+      guard let key, let memory else { continue }
+      cache.policies.insert(
+        PolicyEvaluation(arguments: arguments, memory: memory), for: path, of: key)
+    }
+  }
+
+  /// Adds the findings of one policy, and returns its result if that can be reused.
+  private mutating func evaluate(
+    _ file: String, with arguments: PolicyArguments, sources: JsonnetSources, config: KeySpace
+  ) -> JsonnetStage.Memory? {
+    let call: (program: [UInt8], sources: [String: [UInt8]]) = arguments.call(of: file)
+    sources.extra = call.sources
+    var program = JsonnetProgram(
+      name: PolicyInput.program, source: call.program,
+      variables: [("namespace", ""), ("file", file), ("source", settings.name)])
+    program.host = sources.library?.host
+    guard let result = JsonnetEvaluator.evaluate([program], by: deadline, load: sources.load).first
+    else { return nil }
+    switch result.value {
+    case .failure(let failure):
+      let report = JsonnetReport(sources: sources, imports: result.imports)
+      var diagnostic = report.diagnostic(of: failure, in: file)
+      if failure.kind != .limit, failure.kind != .unavailable { diagnostic.code = .policyInvalid }
+      if let known = PolicyInput.meaning(of: failure) { diagnostic.message = known }
+      diagnostics.append(sources.unread ?? diagnostic)
+      return nil
+    case .success(let json):
+      let output: JsonnetValue = JsonnetOutput.read(json, file: file)
+      read(output, of: file, config)
+      return sources.memory(of: output, importing: result.imports)
     }
   }
 
@@ -82,38 +119,23 @@ struct PolicyStage {
 
   // MARK: - Answers
 
-  private mutating func read(
-    _ result: JsonnetResult, of file: String, _ sources: JsonnetSources, _ config: KeySpace
-  ) {
-    switch result.value {
-    case .failure where sources.unread != nil:
-      if let unread = sources.unread { diagnostics.append(unread) }
-    case .failure(let failure):
-      let report = JsonnetReport(sources: sources, imports: result.imports)
-      var diagnostic = report.diagnostic(of: failure, in: file)
-      if failure.kind != .limit, failure.kind != .unavailable { diagnostic.code = .policyInvalid }
-      if let known = PolicyInput.meaning(of: failure) { diagnostic.message = known }
-      diagnostics.append(diagnostic)
-    case .success(let json):
-      let output = JsonnetOutput.read(json, file: file)
-      guard case .sequence(let findings)? = output.value?.content else {
-        return invalid(
-          file,
-          "a policy must return a list of violations, but this one returned "
-            + "\(found(output.value))")
-      }
-      for finding in findings.prefix(CompilerLimits.policyFindings) {
-        read(finding, of: file, config)
-      }
-      let rest = findings.dropFirst(CompilerLimits.policyFindings)
-      if !rest.isEmpty {
-        let isHarmless = rest.allSatisfy { $0["severity"]?.content == .string("warning") }
-        invalid(
-          file,
-          "the policy reported \(findings.count) violations; only the first "
-            + "\(CompilerLimits.policyFindings) are shown",
-          isHarmless ? .warning : .error)
-      }
+  private mutating func read(_ output: JsonnetValue, of file: String, _ config: KeySpace) {
+    guard case .sequence(let findings)? = output.value?.content else {
+      return invalid(
+        file,
+        "a policy must return a list of violations, but this one returned \(found(output.value))")
+    }
+    for finding in findings.prefix(CompilerLimits.policyFindings) {
+      read(finding, of: file, config)
+    }
+    let rest = findings.dropFirst(CompilerLimits.policyFindings)
+    if !rest.isEmpty {
+      let isHarmless = rest.allSatisfy { $0["severity"]?.content == .string("warning") }
+      invalid(
+        file,
+        "the policy reported \(findings.count) violations; only the first "
+          + "\(CompilerLimits.policyFindings) are shown",
+        isHarmless ? .warning : .error)
     }
   }
 

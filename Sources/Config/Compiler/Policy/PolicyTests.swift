@@ -21,7 +21,7 @@ public enum PolicyTests {
 
   /// Runs all tests of a tree. Folders and files whose names begin with a dot are skipped.
   public static func run(_ tree: SourceTree) -> [PolicyTestResult] {
-    let sources = JsonnetSources(tree)
+    let sources = JsonnetSources(tree, library: PolicyLibrary())
     var results: [PolicyTestResult] = []
     let deadline = JsonnetDeadline()
     let files = tree.files.filter { file in
@@ -33,9 +33,10 @@ public enum PolicyTests {
         results.append(PolicyTestResult(file: file.path, name: "", failure: diagnostics.first))
         continue
       }
-      let program = JsonnetProgram(
+      var program = JsonnetProgram(
         name: file.path, source: source,
         variables: [("namespace", ""), ("file", file.path), ("source", "")])
+      program.host = sources.library?.host
       for result in JsonnetEvaluator.evaluate([program], by: deadline, load: sources.load) {
         results += read(result, of: file.path, sources)
       }

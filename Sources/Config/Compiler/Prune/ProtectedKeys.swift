@@ -6,12 +6,7 @@ struct ProtectedKeys: Sendable {
   var pattern: Glob
   var span: SourceSpan
 
-  /// Returns whether the pattern matches a key. `Glob` ignores a leading slash in the pattern, so
-  /// the key must lose its own.
-  func covers(_ key: ConfigPath) -> Bool {
-    pattern.matches(
-      key.isBare ? key.text : String(decoding: key.text.utf8.dropFirst(), as: UTF8.self))
-  }
+  func covers(_ key: ConfigPath) -> Bool { pattern.matches(key: key) }
 }
 
 extension SettingsReader {

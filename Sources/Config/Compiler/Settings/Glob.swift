@@ -87,6 +87,11 @@ struct Glob: Hashable, Sendable {
     }
   }
 
+  /// Returns whether the pattern matches a key. A leading slash in the pattern is ignored, so the key loses its own.
+  func matches(key: ConfigPath) -> Bool {
+    matches(key.isBare ? key.text : String(decoding: key.text.utf8.dropFirst(), as: UTF8.self))
+  }
+
   private static func longestLiteral(in tokens: [Token]) -> [UInt8] {
     var runs: [[UInt8]] = [[]]
     for token in tokens {

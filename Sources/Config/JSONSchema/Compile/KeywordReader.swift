@@ -194,12 +194,9 @@ struct KeywordReader {
 
   mutating func pattern(_ text: String, at span: SourceSpan) -> Pattern? {
     do {
-      return try Pattern(text)
+      return try SchemaPattern(text).compiled
     } catch {
-      compiler.report(
-        .malformed, span,
-        "the pattern is not a valid ECMA-262 regular expression: \(error.message), at "
-          + "character \(error.offset + 1)")
+      compiler.report(.malformed, span, error.description)
       return nil
     }
   }

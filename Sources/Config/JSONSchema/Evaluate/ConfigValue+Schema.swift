@@ -1,4 +1,4 @@
-import ConfigModel
+package import ConfigModel
 
 extension ConfigValue {
   /// Encoding that two values share only if they are equal (2020-12 core §4.2.2). Numbers compare
@@ -74,7 +74,7 @@ extension ConfigValue {
 
   /// Returns the value as text for a message, cut to `longest` characters. Large maps and lists are
   /// described by their size.
-  func shown(longest: Int = 60) -> String {
+  package func shown(longest: Int = 60) -> String {
     let text: String
     switch content {
     case .string(let string):

@@ -59,6 +59,7 @@ public final class JsonnetWorker {
     self.machine = machine
     defer { jsonnet_destroy(machine) }
     jsonnet_max_stack(machine, UInt32(JsonnetLimits.stack))
+    defineHostFunction(in: machine)
     for place in stride(from: 2, to: fields.count - 1, by: 2) {
       JsonnetWorker.withText(fields[place]) { name in
         JsonnetWorker.withText(fields[place + 1]) { jsonnet_ext_var(machine, name, $0) }
@@ -94,6 +95,42 @@ public final class JsonnetWorker {
     }
   }
 
+  /// Sends a request to the other end, and returns its response.
+  private func ask(_ request: WorkerMessage) -> WorkerMessage {
+    do {
+      try channel.send(request, by: nil)
+      return try channel.receive(by: nil)
+    } catch {
+      isBroken = true
+      return WorkerMessage(kind: .missing, fields: [Array("the compiler process has exited".utf8)])
+    }
+  }
+
+  // MARK: - The host function
+
+  private func defineHostFunction(in machine: OpaquePointer) {
+    configsync_define_function(
+      machine, "configsync",
+      { owner, arguments, succeeded in
+        guard let owner, let arguments else { return nil }
+        let (value, isValue) = Unmanaged<JsonnetWorker>.fromOpaque(owner).takeUnretainedValue()
+          .callHost(with: arguments[0])
+        succeeded?.pointee = isValue ? 1 : 0
+        return value
+      }, Unmanaged.passUnretained(self).toOpaque())
+  }
+
+  /// Returns a Jsonnet string: the function's value, or the reason why it has none.
+  private func callHost(with argument: OpaquePointer?) -> (text: OpaquePointer?, isValue: Bool) {
+    let text: [UInt8] =
+      jsonnet_json_extract_string(machine, argument).map(JsonnetWorker.bytes) ?? []
+    let response: WorkerMessage = ask(WorkerMessage(kind: .call, fields: [text]))
+    return (
+      JsonnetWorker.withText(response.fields.first ?? []) { jsonnet_json_make_string(machine, $0) },
+      response.kind == .found
+    )
+  }
+
   // MARK: - Imports
 
   /// Asks the other end for an import. Returns its text, or the reason why it was not found, and
@@ -101,14 +138,7 @@ public final class JsonnetWorker {
   private func load(
     _ folder: [UInt8], _ path: [UInt8], _ found: UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>?
   ) -> (text: UnsafeMutablePointer<CChar>?, isFound: Bool) {
-    var answer = WorkerMessage(
-      kind: .missing, fields: [Array("the compiler process has exited".utf8)])
-    do {
-      try channel.send(WorkerMessage(kind: .imports, fields: [folder, path]), by: nil)
-      answer = try channel.receive(by: nil)
-    } catch {
-      isBroken = true
-    }
+    let answer: WorkerMessage = ask(WorkerMessage(kind: .imports, fields: [folder, path]))
     guard answer.kind == .found, answer.fields.count == 2 else {
       return (copy(answer.fields.first ?? []), false)
     }

@@ -8,9 +8,9 @@ struct WorkerMessage: Sendable {
   enum Kind: UInt8, Sendable {
     /// To the evaluator: name and source of a program, then the name and value of each variable.
     case evaluate = 1
-    /// To the evaluator: path and content of an import.
+    /// To the evaluator: path and content of an import, or the value of a call.
     case found = 2
-    /// To the evaluator: the reason why an import was not found.
+    /// To the evaluator: the reason why an import was not found, or why a call failed.
     case missing = 3
     /// From the evaluator: the value as JSON.
     case value = 4
@@ -18,6 +18,8 @@ struct WorkerMessage: Sendable {
     case failure = 5
     /// From the evaluator: folder and path of an import that it needs.
     case imports = 6
+    /// From the evaluator: the argument for the host function.
+    case call = 7
   }
 
   var kind: Kind

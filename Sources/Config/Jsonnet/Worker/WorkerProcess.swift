@@ -85,6 +85,10 @@ final class WorkerProcess {
       by: deadline)
     while true {
       let message = try channel.receive(by: deadline)
+      if message.kind == .call, let argument: [UInt8] = message.fields.first {
+        try channel.send(WorkerProcess.response(of: program.host, to: argument), by: deadline)
+        continue
+      }
       guard message.kind == .imports, message.fields.count == 2 else { return message }
       let (folder, path) = (message.fields[0], message.fields[1])
       switch load(String(decoding: folder, as: UTF8.self), String(decoding: path, as: UTF8.self)) {
@@ -99,6 +103,19 @@ final class WorkerProcess {
         try channel.send(
           WorkerMessage(kind: .missing, fields: [Array(reason.utf8)]), by: deadline)
       }
+    }
+  }
+
+  private static func response(of host: JsonnetHostFunction?, to argument: [UInt8]) -> WorkerMessage
+  {
+    guard let host else {
+      return WorkerMessage(
+        kind: .missing, fields: [Array("only policies can call this function".utf8)])
+    }
+    do {
+      return WorkerMessage(kind: .found, fields: [Array(try host(argument).utf8)])
+    } catch {
+      return WorkerMessage(kind: .missing, fields: [Array(error.message.utf8)])
     }
   }
 }

@@ -29,6 +29,13 @@ static inline int configsync_import_bytes(
   return succeeded && *bytes ? 0 : 1;
 }
 
+// Defines a function of one argument for `std.native`.
+static inline void configsync_define_function(
+    struct JsonnetVm *machine, const char *name, JsonnetNativeCallback *function, void *owner) {
+  const char *const parameters[] = {"argument", NULL};
+  jsonnet_native_callback(machine, name, function, owner, parameters);
+}
+
 // Evaluates a program; `load` is asked for what it imports.
 static inline char *configsync_evaluate(
     struct JsonnetVm *machine, const char *name, const char *program, int *failed, configsync_load *load, void *owner) {

@@ -1,0 +1,72 @@
+import ConfigModel
+
+/// The keys that a policy reads, which it declares with comments such as `// configsync:keys /*/api/replicas`.
+///
+/// The declaration is in the policy's own file, so that whoever extends the policy sees it.
+struct DeclaredKeys: KeyMatcher {
+  private static let directive: [UInt8] = Array("configsync:keys".utf8)
+
+  private var patterns: [(glob: Glob, span: SourceSpan)] = []
+  private(set) var errors: [Diagnostic] = []
+
+  /// True if the policy declares nothing, and so gets all keys.
+  var isAll: Bool { patterns.isEmpty }
+
+  init(in text: SourceText) {
+    guard SourceText.contains(Self.directive, in: text.bytes) else { return }
+    for line in text.bytes.split(separator: UInt8(ascii: "\n")) {
+      let code: ArraySlice<UInt8> = line.drop { $0 <= 0x20 }
+      guard let mark: String = ["//", "#"].first(where: { code.starts(with: $0.utf8) }),
+        case let words = code.dropFirst(mark.count).split(whereSeparator: { $0 <= 0x20 }),
+        let first: ArraySlice<UInt8> = words.first, first.elementsEqual(Self.directive)
+      else { continue }
+      if words.count == 1 {
+        report("the declaration has no pattern", at: text.span(first.startIndex, first.endIndex))
+      }
+      for word in words.dropFirst() {
+        add(String(decoding: word, as: UTF8.self), at: text.span(word.startIndex, word.endIndex))
+      }
+    }
+  }
+
+  func contains(_ key: ConfigPath) -> Bool {
+    isAll || patterns.contains { $0.glob.matches(key: key) }
+  }
+
+  /// Returns a warning for each pattern that matches none of the keys. After a typo, the policy would check nothing.
+  func warnings(given keys: KeySpace) -> [Diagnostic] {
+    patterns.filter { pattern in !keys.items.contains { pattern.glob.matches(key: $0.key) } }.map {
+      Diagnostic(
+        .configUnused, .warning, at: $0.span,
+        "no key matches '\($0.glob.pattern)', so the policy gets nothing for it",
+        hint:
+          "a pattern matches whole keys, including the source's prefix; '/a/**' matches all under '/a'"
+      )
+    }
+  }
+
+  static func == (left: DeclaredKeys, right: DeclaredKeys) -> Bool {
+    left.patterns.elementsEqual(right.patterns) { $0.glob == $1.glob }
+  }
+
+  private mutating func add(_ pattern: String, at span: SourceSpan) {
+    guard errors.isEmpty else { return }
+    do {
+      patterns.append((try Glob(pattern, of: .keys), span))
+    } catch {
+      return report("the pattern is malformed: \(error.description)", at: span)
+    }
+    if patterns.reduce(0, { $0 + $1.glob.length }) > CompilerLimits.protectedPatternLength {
+      report(
+        "the total length of the patterns exceeds \(CompilerLimits.protectedPatternLength) characters",
+        at: span)
+    }
+  }
+
+  private mutating func report(_ message: String, at span: SourceSpan) {
+    guard errors.isEmpty else { return }
+    errors.append(
+      Diagnostic(
+        .policyInvalid, at: span, message, hint: "for example '// configsync:keys /**/replicas'"))
+  }
+}

@@ -1,0 +1,62 @@
+import ConfigModel
+import Jsonnet
+
+/// The result of a policy, with the inputs that it depends on besides the policy's own file.
+struct PolicyEvaluation: Sendable {
+  let arguments: PolicyArguments
+  /// The returned value, with the files that were imported.
+  let memory: JsonnetStage.Memory
+}
+
+/// The keys that a policy gets.
+struct PolicyArguments: Sendable {
+  let config: KeySpace
+  let previous: KeySpace
+  /// The selection of `config`, from which the next one starts; nil if the policy gets all keys.
+  private let selection: FilteredKeys<DeclaredKeys>?
+
+  /// - Complexity: that of `FilteredKeys`, so the cost follows the changes since `earlier`.
+  init(
+    config: KeySpace, previous: KeySpace, declared: DeclaredKeys, after earlier: PolicyArguments?
+  ) {
+    guard !declared.isAll else {
+      self.config = config
+      self.previous = previous
+      selection = nil
+      return
+    }
+    let new = FilteredKeys(of: config, matching: declared, after: earlier?.selection)
+    selection = new
+    self.config = new.keys
+    self.previous =
+      previous.count == 0
+      ? previous : FilteredKeys(of: previous, matching: declared, after: new).keys
+  }
+
+  /// Returns true if a policy can't tell these arguments from the others.
+  func hasValues(of other: PolicyArguments) -> Bool {
+    config.hasValues(of: other.config) && previous.hasValues(of: other.previous)
+  }
+
+  /// Returns the Jsonnet program that calls a policy, and the sources that it imports.
+  ///
+  /// - Parameter path: the path of the policy's file.
+  func call(of path: String) -> (program: [UInt8], sources: [String: [UInt8]]) {
+    var sources: [String: [UInt8]] = [PolicyInput.config: PolicyInput.source(of: config)]
+    // Parsing the keys takes libjsonnet longer than a typical policy does.
+    let isUnchanged: Bool = config.hasValues(of: previous)
+    if !isUnchanged { sources[PolicyInput.previous] = PolicyInput.source(of: previous) }
+    let second: String = isUnchanged ? PolicyInput.config : PolicyInput.previous
+    let program: String =
+      "(import \(JsonnetEvaluator.quoted(path)))(import '\(PolicyInput.config)', import '\(second)')"
+    return (Array(program.utf8), sources)
+  }
+}
+
+extension KeySpace {
+  fileprivate func hasValues(of other: KeySpace) -> Bool {
+    var isSame: Bool = count == other.count
+    if isSame { items.differences(from: other.items) { isSame = isSame && $2.hasValue(of: $1) } }
+    return isSame
+  }
+}
