@@ -86,7 +86,8 @@ setup: ## Install every program that CI uses.
 	@Scripts/setup.sh
 
 setup-slow: setup ## Also install the programs of the slow tier.
-	@Scripts/setup.sh --build maven libmaven-compiler-plugin-java libmaven-jar-plugin-java libmaven-resources-plugin-java junit5
+	@Scripts/setup.sh --build maven libmaven-compiler-plugin-java libmaven-jar-plugin-java libmaven-resources-plugin-java junit5 \
+		golang-github-alecthomas-jsonschema-dev node-sinclair-typebox node-ajv libswagger-core-java libjackson2-databind-java
 	@Scripts/glewlwyd.sh >/dev/null
 
 protos: ## Regenerate the code for Sources/Shared/protos. Needs protoc.
