@@ -39,16 +39,16 @@ struct LayerReviewTests {
   ]
 
   /// Returns the code and the file of each warning that a commit with some edits gets.
-  private func warnings(
-    of edits: [String: String?], in layout: Layout, hasConsent: Bool = false
-  ) -> [String] {
+  private func warnings(of edits: [String: String?], in layout: Layout) -> [String] {
     var files: [String: String] = Self.files
     for (name, text) in edits { files[name] = text }
     let old: SourceTree = layout.tree(of: Self.files)
     let new: SourceTree = layout.tree(of: files)
     let cache = CompileCache()
-    let history = CommitHistory(by: ["a@b"], allowsPrune: hasConsent) { $0 == 1 ? old : nil }
-    let compilation: Compilation = compile(new, after: history, cache: cache)
+    let history = CommitHistory(by: ["a@b"]) { $0 == 1 ? old : nil }
+    var compilation: Compilation = compile(new, after: history, cache: cache)
+    compilation.diagnostics += LayerChangeReview.warnings(
+      from: old, to: new, compiledAs: compilation, cache: cache)
     #expect(compilation.keySpace != nil, "a warning must not refuse the commit")
     let names: [String] = Array(Self.files.keys) + edits.keys
     return compilation.diagnostics(
@@ -104,7 +104,6 @@ struct LayerReviewTests {
     layout: Layout, change: (edits: [String: String?], orphans: [String])
   ) {
     #expect(warnings(of: change.edits, in: layout) == change.orphans.map { "key.orphaned " + $0 })
-    #expect(warnings(of: change.edits, in: layout, hasConsent: true) == [])
   }
 
   @Test(
@@ -116,19 +115,32 @@ struct LayerReviewTests {
     ] as [([String: String?], Bool)])
   func aLostFileOfADirectoryWarns(edits: [String: String?], warns: Bool) {
     #expect(warnings(of: edits, in: .directories) == (warns ? ["layer.removed prod/db"] : []))
-    #expect(warnings(of: edits, in: .directories, hasConsent: true) == [])
   }
 
-  @Test func aPlanShowsTheWarningsThatATrailerWouldWaive() {
-    var files: [String: String] = Self.files
-    files["prod/db"] = nil
-    let consent = CommitFacts.Trailer(key: "Configsync-Allow-Prune", value: "true")
-    let found: [String] = [[], [consent]].map { trailers in
-      StandingWarnings.warnings(
-        in: Layout.directories.tree(of: files), after: Layout.directories.tree(of: Self.files),
-        trailers: trailers, cache: CompileCache()
-      ).summary
+  @Test(arguments: [
+    ("conf.d/a", "conf.d/a", true), ("conf.d/a", "conf.d/b", false),
+    ("web.yaml", "web.conf", false),
+  ])
+  func aRawFileOverridesOnlyItsOwnName(base: String, override: String, warns: Bool) {
+    let trees: [SourceTree] = [["prod/" + override: "v: 2"], [:]].map {
+      configuredTree(
+        settings: "layers: {prod: [base]}\nfiles: [{match: '**/{conf.d/*,*.conf}', encode: raw}]",
+        files: $0.merging(["base/" + base: "v: 1", "prod/other.yaml": "v: 1"]) { $1 })
     }
-    #expect(found == ["warning layer.removed", ""])
+    let found: [Diagnostic] = LayerChangeReview.warnings(
+      from: trees[0], to: trees[1], compiledAs: compileValues(trees[1]), cache: CompileCache())
+    #expect(found.summary == (warns ? "warning layer.removed" : ""))
+  }
+
+  @Test(arguments: [("envs/", false), ("", false), ("", true)])
+  func filesWithoutLayersAreComparedUnlessTheyAreCharts(directory: String, areCharts: Bool) {
+    var files: [String: String] = [:]
+    for (name, text) in [("a", "timeout: 1"), ("b", "timeout: 1"), ("c", "timeuot: 1")] {
+      files["\(directory)\(name)/values.yaml"] = text
+      files["\(directory)\(name)/Chart.yaml"] = areCharts ? "name: " + name : nil
+    }
+    #expect(
+      reviewedDiagnostics(of: configuredTree(settings: "", files: files)).summary
+        == (areCharts ? "" : "warning key.misspelled"))
   }
 }

@@ -168,7 +168,7 @@ func compileValues(
 }
 
 extension Compilation {
-  /// Returns the diagnostics about lost layers and defaults, and asks for the search that may exempt a rollback from them.
+  /// Returns the diagnostics about lost layers, and asks for the search that may exempt a rollback from them.
   fileprivate mutating func lostLayers(
     in tree: SourceTree, after history: CommitHistory, cache: CompileCache
   ) -> [Diagnostic] {
@@ -187,12 +187,8 @@ extension Compilation {
     )
     .diagnostics(
       from: last.keySpace, to: keySpace, severity: history.authors == nil ? .warning : .error)
-    if found.contains(where: { $0.code == .composeRemoved }) {
-      rollbackSearch = RollbackSearch(from: last, to: keySpace)
-    }
+    if !found.isEmpty { rollbackSearch = RollbackSearch(from: last, to: keySpace) }
     return found
-      + OrphanedOverrides(in: tree, settings: settings, since: last).warnings(
-        besides: Set(found.map(\.span.file)))
   }
 
   /// Adds the findings of owners, limits of deletions, and policies.

@@ -26,11 +26,12 @@ struct PlanWarnings {
     if let head: CommitID = plan.head, try await source.holds(head) {
       live = try await source.tree(of: head)
     }
-    // A plan's own commits have no trailers.
-    let trailers: [CommitFacts.Trailer] =
-      try await (merge?.trailers() ?? []) + source.facts(of: last.facts.commit).trailers
-    let all: [Diagnostic] = StandingWarnings.warnings(
-      in: tree, after: live, trailers: trailers, cache: cache)
+    var all: [Diagnostic] = StandingWarnings.warnings(in: tree, after: live, cache: cache)
+    if let base: CommitID = merge?.base ?? plan.head {
+      all += try await source.layerWarnings(
+        from: base, to: last.facts.commit, compiledAs: compileValues(tree, cache: cache),
+        cache: cache)
+    }
     guard !all.isEmpty else { return }
     let standing: StandingWarnings =
       try await merge?.standingWarnings(cache: cache)

@@ -26,14 +26,22 @@ struct LayerStacks: Sendable {
 
   /// Returns the files of a layer's directory that are merged with a file, which itself may be missing.
   func files(in directory: String, mergedWith name: String) -> [String] {
-    guard let own: String = directories.directory(of: name) else { return [] }
-    let stem: String =
-      directory
-      + ConfigPath.stem(of: String(decoding: name.utf8.dropFirst(own.utf8.count), as: UTF8.self))
     let rules = PublishingRules(settings: settings)
-    return tree.files(below: settings.path(ofName: stem)).compactMap(rules.name).filter {
-      ConfigPath.stem(of: $0) == stem && directories.directory(of: $0) == directory
-        && rules.encoding(of: $0) != nil
+    func place(of name: String) -> (path: String, isRaw: Bool)? {
+      let rule: Settings.FileRule? = rules.rule(for: name)
+      guard let layer: String = directories.directory(of: name),
+        let encoding: Settings.Encoding = rules.encoding(of: name, by: rule)
+      else { return nil }
+      return PublishedFile.place(
+        ofPath: String(decoding: name.utf8.dropFirst(layer.utf8.count + 1), as: UTF8.self),
+        encoding: encoding, reading: rule?.reading ?? FileReading())
+    }
+    guard let own = place(of: name) else { return [] }
+    return tree.files(below: settings.path(ofName: directory + "/" + own.path)).compactMap(
+      rules.name
+    )
+    .filter {
+      directories.directory(of: $0) == directory && place(of: $0).map { $0 == own } == true
     }
   }
 

@@ -26,8 +26,14 @@ struct PublishedFile: Sendable {
   /// Returns the name by which a file replaces those of lower layers: the relative path, without
   /// the extension if the file is structured.
   func place(in directory: String) -> (path: String, isRaw: Bool) {
-    let inner = path(in: directory)
-    return (
+    Self.place(ofPath: path(in: directory), encoding: encoding, reading: reading)
+  }
+
+  /// - Parameter inner: the path inside a layer's directory.
+  static func place(ofPath inner: String, encoding: Settings.Encoding, reading: FileReading) -> (
+    path: String, isRaw: Bool
+  ) {
+    (
       encoding == .raw || reading.fileExtension == .keep ? inner : ConfigPath.stem(of: inner),
       encoding == .raw
     )

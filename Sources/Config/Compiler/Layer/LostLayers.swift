@@ -9,8 +9,6 @@ struct LostLayers {
     let path: String
     /// The document or namespace that had the layer.
     let key: ConfigPath
-    /// False for a file of a directory that keeps others. Losing it only gets a warning.
-    var isWholeLayer: Bool = true
   }
 
   static let consent: String =
@@ -19,11 +17,15 @@ struct LostLayers {
   private let settings: Settings
   private let changes: [ConfigPath: SourceTree.Difference]
   private var losses: [Loss] = []
+  private let code: DiagnosticCode
 
+  /// Finds the files of `compose`, and the whole directories of `layers`.
+  ///
   /// - Parameter settings: those of the new tree.
   /// - Complexity: O(*m*) in changed files, unless one of them publishes nothing.
   init(in new: SourceTree, since old: SourceTree, settings: Settings, cache: CompileCache) {
     self.settings = settings
+    code = .composeRemoved
     let differences: [SourceTree.Difference] = new.differences(from: old)
     changes = Dictionary(
       uniqueKeysWithValues: differences.map { (ConfigPath(escaped: $0.path), $0) })
@@ -78,7 +80,17 @@ struct LostLayers {
         Loss(path: $0.path, key: settings.prefix.appending(namespace.namespace))
       }
     }
-    losses += differences.filter { $0.old != nil }.flatMap {
+  }
+
+  /// Finds the single files of `layers`.
+  init(filesIn new: SourceTree, since old: SourceTree, settings: Settings, cache: CompileCache) {
+    self.settings = settings
+    code = .layerRemoved
+    let differences: [SourceTree.Difference] = new.differences(from: old)
+    changes = Dictionary(
+      uniqueKeysWithValues: differences.map { (ConfigPath(escaped: $0.path), $0) })
+    let compiler = UnitCompiler(new, settings, cache.unfiltered, by: JsonnetDeadline())
+    losses = differences.filter { $0.old != nil }.flatMap {
       Self.losses(ofFile: $0, in: new, compiler: compiler)
     }
   }
@@ -101,7 +113,7 @@ struct LostLayers {
       let hasOthers: Bool = namespace.directories.contains {
         $0 != own && !stacks.files(in: $0, mergedWith: name).isEmpty
       }
-      return hasOthers ? Loss(path: difference.path, key: key, isWholeLayer: false) : nil
+      return hasOthers ? Loss(path: difference.path, key: key) : nil
     }
   }
 
@@ -144,8 +156,7 @@ struct LostLayers {
         changes[ConfigPath(escaped: loss.path)]?.new == nil ? "removing" : "emptying"
       found.append(
         Diagnostic(
-          loss.isWholeLayer ? .composeRemoved : .layerRemoved,
-          loss.isWholeLayer ? severity : .warning, at: SourceSpan(file: loss.path), key: loss.key,
+          code, severity, at: SourceSpan(file: loss.path), key: loss.key,
           "\(verb) this layer changes " + shortList(of: keys, limit: 3),
           hint: "restore the layer; " + Self.consent))
     }

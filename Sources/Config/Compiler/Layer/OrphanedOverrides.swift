@@ -11,10 +11,13 @@ struct OrphanedOverrides {
   private let new: Side
 
   init(
-    in tree: SourceTree, settings: Settings, since last: CommitHistory.Published
+    from before: (tree: SourceTree, settings: Settings),
+    to after: (tree: SourceTree, settings: Settings),
+    cache: CompileCache
   ) {
-    old = Side(of: last.tree, settings: last.settings)
-    new = Side(of: tree, settings: settings)
+    // A cache keeps one version of each file, so the old tree would evict the new one's.
+    old = Side(of: before.tree, settings: before.settings, cache: CompileCache())
+    new = Side(of: after.tree, settings: after.settings, cache: cache)
   }
 
   /// - Parameter reported: the paths of the layers whose loss has a diagnostic of its own.
@@ -78,12 +81,11 @@ struct OrphanedOverrides {
     private let directories: LayerDirectories
     private let compiler: UnitCompiler
 
-    init(of tree: SourceTree, settings: Settings) {
+    init(of tree: SourceTree, settings: Settings, cache: CompileCache) {
       self.tree = tree
       self.settings = settings
       directories = LayerDirectories(settings.layers)
-      // A cache keeps one version of each file, so the two trees would evict each other's.
-      compiler = UnitCompiler(tree, settings, CompileCache(), by: JsonnetDeadline())
+      compiler = UnitCompiler(tree, settings, cache, by: JsonnetDeadline())
     }
 
     func stacks() -> LayerStacks {

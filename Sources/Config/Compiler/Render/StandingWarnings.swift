@@ -18,22 +18,17 @@ package struct StandingWarnings {
     earlier = trees.map { ($0, Self.warnings(in: $0, after: $0, cache: cache)) }
   }
 
-  /// Returns the warnings that `validate` has for a change, apart from those that would be errors in a commit.
-  ///
-  /// - Parameter trailers: those of the change's commits.
-  package static func warnings(
-    in tree: SourceTree, after old: SourceTree?, trailers: [CommitFacts.Trailer] = [],
-    cache: CompileCache
-  ) -> [Diagnostic] {
-    let history = CommitHistory(by: nil, allowsPrune: PruneStage.isAllowed(by: trailers)) {
-      $0 == 1 ? old : nil
-    }
+  /// Returns the warnings that `validate` has for a change, apart from those that a commit's trailers decide.
+  package static func warnings(in tree: SourceTree, after old: SourceTree?, cache: CompileCache)
+    -> [Diagnostic]
+  {
+    let history = CommitHistory(by: nil, allowsPrune: true) { $0 == 1 ? old : nil }
     let compilation: Compilation = compile(tree, after: history, cache: cache)
     let review = TreeReview(
       of: tree, compilation.settings,
       compilation.keySpace ?? compileValues(tree, cache: cache).keySpace)
     return compilation.diagnostics(reviewing: tree, by: review, cache: cache).filter {
-      $0.severity == .warning && ![.pruneLimit, .pruneEmpty, .composeRemoved].contains($0.code)
+      $0.severity == .warning && ![.pruneLimit, .pruneEmpty].contains($0.code)
     }
   }
 

@@ -88,7 +88,9 @@ package struct KeyEdit: Sendable {
   /// Returns the warnings that `validate` has for the edited files, and not for the original ones.
   package func addedWarnings() -> [Diagnostic] {
     guard !files.isEmpty else { return [] }
-    let all: [Diagnostic] = StandingWarnings.warnings(in: tree, after: original, cache: cache)
+    let all: [Diagnostic] =
+      StandingWarnings.warnings(in: tree, after: original, cache: cache)
+      + LayerChangeReview.warnings(from: original, to: tree, compiledAs: after, cache: cache)
     return all.isEmpty
       ? [] : StandingWarnings(in: [original], cache: cache).added(among: all, in: tree)
   }

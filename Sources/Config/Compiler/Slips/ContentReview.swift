@@ -19,12 +19,14 @@ enum ContentReview {
     let overrides: [[Diagnostic]] = files.indices.filter { !lower[$0].isEmpty }.inParallel { file in
       NearPaths(in: outlines[file], over: lower[file].map { outlines[$0] }).warnings
     }
-    let related: [[Diagnostic]] = RelatedFiles.groups(of: files, settings: settings, plan: plan)
-      .inParallel { group in
-        let positions: [Int: Int32] = Dictionary(uniqueKeysWithValues: zip(group, 0...))
-        let layers: [Set<Int32>] = group.map { Set(lower[$0].compactMap { positions[$0] }) }
-        return NearPaths(among: group.map { outlines[$0] }) { layers[Int($0)] }.warnings
-      }
+    let related: [[Diagnostic]] = RelatedFiles.groups(
+      of: files, in: tree, settings: settings, plan: plan
+    )
+    .inParallel { group in
+      let positions: [Int: Int32] = Dictionary(uniqueKeysWithValues: zip(group, 0...))
+      let layers: [Set<Int32>] = group.map { Set(lower[$0].compactMap { positions[$0] }) }
+      return NearPaths(among: group.map { outlines[$0] }) { layers[Int($0)] }.warnings
+    }
     var reported: Set<SourceSpan> = []
     return outlines.flatMap(\.warnings).uniqueFindings()
       + (overrides + related).joined().filter { reported.insert($0.span).inserted }

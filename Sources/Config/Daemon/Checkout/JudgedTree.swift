@@ -15,6 +15,9 @@ package struct JudgedTree {
   /// Nil unless the revision has commits that the base lacks.
   package private(set) var verdict: MergeVerdict?
 
+  /// The commit that the change starts from, and the judged one, which the working tree lacks.
+  private var change: (source: GitConfigSource, base: CommitID, tip: CommitID?)?
+
   /// - Throws: `OperationError` if the compiler reached no result.
   private init(_ tree: SourceTree, _ compilation: Compilation) throws {
     if let finding = compilation.unknown {
@@ -50,6 +53,7 @@ package struct JudgedTree {
       let compilation: Compilation = try await LiveHistory(assumingAncestorsOf: head).compile(
         tree, after: history, in: FileHistory(of: GitConfigSource(repository), cache: cache))
       try self.init(tree, compilation)
+      change = head.map { (GitConfigSource(repository), $0, nil) }
     } catch let error as GitError {
       throw OperationError(.unknown, "\(error)")
     }
@@ -116,6 +120,9 @@ package struct JudgedTree {
       self.merge = merge
       self.verdict = verdict
       compilation.diagnostics += verdict?.diagnostics ?? []
+      change = try (merge?.base ?? repository.facts(of: tip).parents.first).map {
+        (source, $0, tip)
+      }
     } catch let error as GitError {
       guard case .unknownRevision = error, (try? repository.shallowCommits().isEmpty) == false
       else { throw OperationError(.unknown, "\(error)") }
@@ -153,6 +160,17 @@ package struct JudgedTree {
     } else {
       try await self.init(workingTreeOf: repository, cache)
     }
+  }
+
+  /// Returns the warnings about what the change takes out of layers.
+  package func layerWarnings(cache: CompileCache) async throws -> [Diagnostic] {
+    guard let (source, base, tip) = change, compilation.settings.hasLayers else { return [] }
+    if let tip {
+      return try await source.layerWarnings(
+        from: base, to: tip, compiledAs: compilation, cache: cache)
+    }
+    return try await LayerChangeReview.warnings(
+      from: source.tree(of: base), to: tree, compiledAs: compilation, cache: cache)
   }
 
   /// Returns true if a shallow clone lacks the commit before this one.

@@ -133,11 +133,6 @@ package struct PredictedMerge: Sendable {
       "only the cluster knows of rejected commits, failed rollouts and unreadable secrets; this assumes none"
   }
 
-  /// Returns the trailers of the commits to merge.
-  package func trailers() throws -> [CommitFacts.Trailer] {
-    try trial?.commits().flatMap(\.trailers) ?? []
-  }
-
   /// Returns the warnings that the base branch has already.
   package func standingWarnings(cache: CompileCache) async throws -> StandingWarnings {
     var trees: [SourceTree] = []

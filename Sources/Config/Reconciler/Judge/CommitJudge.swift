@@ -74,7 +74,7 @@ struct CommitJudge {
     }
     // A merge has the trailers of its commits. Listing those can deepen a clone, so it comes last.
     let waivable: Set<DiagnosticCode> = [
-      .pruneLimit, .pruneEmpty, .composeRemoved, .layerRemoved, .keyOrphaned, .secretDeclassified,
+      .pruneLimit, .pruneEmpty, .composeRemoved, .secretDeclassified,
     ]
     if facts.parents.count > 1,
       compilation.diagnostics.contains(where: { waivable.contains($0.code) })
