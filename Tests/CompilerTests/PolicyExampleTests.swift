@@ -21,6 +21,16 @@ struct PolicyExampleTests {
     #expect(compile(treeWithIDs(try files())).diagnostics.summary == "")
   }
 
+  @Test func aValueThatCantBeParsedIsLocated() throws {
+    let edited: [String: String] = try files().mapValues {
+      $0.replacing("timeout: 2s", with: "timeout: 30")
+    }
+    let errors: [Diagnostic] = compile(treeWithIDs(edited)).diagnostics.filter {
+      $0.severity == .error
+    }
+    #expect(errors.flatMap(\.related).map(\.span.fileAndLine) == ["config/production/api.yaml:2"])
+  }
+
   @Test(arguments: [
     ("timeout: 2s", "timeout: 45m", "rules/timeout.jsonnet"),
     ("memory: 512Mi", "memory: 2Gi", "rules/memory.jsonnet"),

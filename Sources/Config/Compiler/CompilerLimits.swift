@@ -77,6 +77,12 @@ public enum CompilerLimits {
   public static let schemaSteps = 1_000_000_000
   /// The maximum number of findings of one policy. Further ones are dropped, and an error says so.
   public static let policyFindings = 1000
+  /// The maximum length of the key patterns that one policy declares, in characters. More are an error.
+  static let policyPatternLength: Int = 4096
+  /// The most regular expressions of policies that are kept. Beyond that, all are compiled again.
+  static let cachedPolicyPatterns: Int = 64
+  /// The most keys that are named for a value that a policy can't parse.
+  static let policyValuePlaces: Int = 3
   /// The maximum number of prefixes under `owners`.
   public static let owners = 10_000
   /// The maximum number of findings about owners. The check stops when it is reached.

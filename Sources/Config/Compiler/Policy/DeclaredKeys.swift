@@ -56,9 +56,9 @@ struct DeclaredKeys: KeyMatcher {
     } catch {
       return report("the pattern is malformed: \(error.description)", at: span)
     }
-    if patterns.reduce(0, { $0 + $1.glob.length }) > CompilerLimits.protectedPatternLength {
+    if patterns.reduce(0, { $0 + $1.glob.length }) > CompilerLimits.policyPatternLength {
       report(
-        "the total length of the patterns exceeds \(CompilerLimits.protectedPatternLength) characters",
+        "the total length of the patterns exceeds \(CompilerLimits.policyPatternLength) characters",
         at: span)
     }
   }

@@ -38,6 +38,18 @@ struct PolicyArguments: Sendable {
     config.hasValues(of: other.config) && previous.hasValues(of: other.previous)
   }
 
+  /// Returns the first few new keys with a value. A function of the library gets only the value, not its key.
+  func places(ofValue value: String) -> [Diagnostic.Related] {
+    var found: [Diagnostic.Related] = []
+    for (key, item) in config.items
+    where found.count < CompilerLimits.policyValuePlaces && item.secret == nil
+      && item.value.elementsEqual(value.utf8)
+    {
+      found.append(.init(item.origin, "'\(key)' has this value"))
+    }
+    return found
+  }
+
   /// Returns the Jsonnet program that calls a policy, and the sources that it imports.
   ///
   /// - Parameter path: the path of the policy's file.

@@ -84,6 +84,9 @@ struct PolicyStage {
       var diagnostic = report.diagnostic(of: failure, in: file)
       if failure.kind != .limit, failure.kind != .unavailable { diagnostic.code = .policyInvalid }
       if let known = PolicyInput.meaning(of: failure) { diagnostic.message = known }
+      if let value: String = sources.library?.takeUnreadableValue() {
+        diagnostic.related += arguments.places(ofValue: value)
+      }
       diagnostics.append(sources.unread ?? diagnostic)
       return nil
     case .success(let json):

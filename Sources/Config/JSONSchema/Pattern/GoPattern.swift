@@ -11,12 +11,6 @@ package struct GoPattern: Sendable {
     self.pattern = pattern
   }
 
-  /// Returns true if an expression has Go's syntax, including the parts that `init` can't match.
-  package static func isValid(_ text: String) -> Bool {
-    var translator = GoTranslator(rest: text[...].unicodeScalars, checksOnlySyntax: true)
-    return translator.translate().flatMap { try? Pattern($0) } != nil
-  }
-
   /// Returns whether the expression matches anywhere in the text; nil if `steps` run out first.
   package func isFound(in text: String, steps: inout Int) -> Bool? {
     pattern.isFound(in: text, steps: &steps)
@@ -32,8 +26,6 @@ private struct GoTranslator {
   ]
 
   var rest: Substring.UnicodeScalarView
-  /// True if the result is only compiled, so that it needn't match the same strings.
-  var checksOnlySyntax: Bool = false
   /// For each open group, true if it ignores case.
   var ignoresCase: [Bool] = [false]
 
@@ -79,9 +71,6 @@ private struct GoTranslator {
     switch scalar {
     case "A": return "^"
     case "z": return "$"
-    case "Q" where checksOnlySyntax:
-      while !rest.isEmpty, !skip("\\E") { rest.removeFirst() }
-      return "q"
     case "p", "P": return "\\\(scalar)" + (rest.first == "{" ? take(through: "}") : "{\(next())}")
     case "x": return rest.first == "{" ? "\\u" + take(through: "}") : "\\x" + next() + next()
     case "0"..."9", "a"..."z", "A"..."Z": return "\\\(scalar)"
@@ -101,15 +90,6 @@ private struct GoTranslator {
         ignoresCase.append(value)
         return "(?:"
       }
-    }
-    if checksOnlySyntax, rest.first == "?",
-      case let flags = rest.dropFirst().prefix(while: "imsU-".unicodeScalars.contains),
-      !flags.isEmpty
-    {
-      rest = rest.dropFirst(1 + flags.count)
-      if skip(")") { return "" }
-      ignoresCase.append(false)
-      return skip(":") ? "(?:" : nil
     }
     if skip("?P<") || skip("?<") { _ = take(through: ">") }
     ignoresCase.append(ignoresCase.last == true)

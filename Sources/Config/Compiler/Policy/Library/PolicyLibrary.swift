@@ -21,10 +21,13 @@ final class PolicyLibrary: Sendable {
       sum(numbers):: std.foldl(function(total, value) total + self.number(value), numbers, 0),
     }
     """.utf8)
-  /// The most compiled patterns that are kept. Beyond that, all are compiled again.
-  private static let cachedPatterns: Int = 64
 
   private let patterns = Mutex<[ExactText: SchemaPattern]>([:])
+
+  private let unreadable = Mutex<String?>(nil)
+
+  /// Returns the value that a function has failed to parse since the last call, if there is one.
+  func takeUnreadableValue() -> String? { unreadable.withLock { $0.take() } }
 
   var host: JsonnetHostFunction {
     { [self] request throws(JsonnetHostError) in try respond(to: request) }
@@ -46,7 +49,7 @@ final class PolicyLibrary: Sendable {
         in: call[1], "a Kubernetes quantity", example: "512Mi", WrittenAmount.quantity)
     case ("matches", 3):
       return try String(matches(string(in: call[1]), pattern: string(in: call[2])))
-    case ("isGoRegex", 2): return try String(GoPattern.isValid(string(in: call[1])))
+    case ("isGoRegex", 2): return try String(GoPatternSyntax.isValid(string(in: call[1])))
     default: throw JsonnetHostError("'\(Self.path)' has no such function")
     }
   }
@@ -65,6 +68,7 @@ final class PolicyLibrary: Sendable {
     in value: ConfigValue, _ kind: String, example: String, _ parse: (String) -> Double?
   ) throws(JsonnetHostError) -> String {
     guard let amount: Double = value.scalarText.flatMap(parse), amount.isFinite else {
+      unreadable.withLock { $0 = value.scalarText }
       throw JsonnetHostError("\(Self.description(of: value)) is not \(kind), such as \(example)")
     }
     return String(amount)
@@ -86,7 +90,7 @@ final class PolicyLibrary: Sendable {
         throw JsonnetHostError(error.description)
       }
       patterns.withLock { known in
-        if known.count >= Self.cachedPatterns { known.removeAll() }
+        if known.count >= CompilerLimits.cachedPolicyPatterns { known.removeAll() }
         known[ExactText(source)] = pattern
       }
     }
