@@ -76,6 +76,27 @@ struct DeclaredKeysTests {
     }
   }
 
+  @Test func aTestPassesOnlyTheDeclaredKeys() {
+    let test: String = """
+      local found = (import 'p.jsonnet')({'/x/a': 1, '/x/b': 2, x: {a: 1}}, {'/x/b': 3});
+      {actual: found, expected: [{'/x/a': 1, x: {a: 1}}, {}]}
+      """
+    let policy: String =
+      "// configsync:keys /x/a\nfunction(config, previous) [config, previous] // end"
+    let results: [PolicyTestResult] = PolicyTests.run(
+      treeWithIDs(["p.jsonnet": policy, "p_test.jsonnet": test]))
+    #expect(results.map(\.failure?.message) == [nil])
+  }
+
+  @Test(arguments: [("a: 1", ""), ("a: [1]", "warning policy.invalid")])
+  func aValueThatWouldBreakLaterCommitsWarns(text: String, expected: String) {
+    let policy: String =
+      "function(config, previous) [error 'no' for key in std.objectFields(previous) if 2 * previous[key] < 0]"
+    let new: SourceTree = tree(declaring: "", files: ["x.yaml": text, ".rules/p.jsonnet": policy])
+    #expect(
+      StandingWarnings.warnings(in: new, after: nil, cache: CompileCache()).summary == expected)
+  }
+
   @Test func aChangeOfOtherKeysEvaluatesNothing() {
     let counter = ReadCounter()
     let text: [UInt8] = Array("'error'".utf8)

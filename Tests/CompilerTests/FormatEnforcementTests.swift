@@ -52,6 +52,11 @@ struct FormatEnforcementTests {
     #expect(found == [byDefault, enforced])
   }
 
+  @Test func aRollbackRestoresTheSettingWithTheValues() {
+    let earlier: [UInt8] = Array("apiVersion: configsync/v1\n".utf8)
+    #expect(RollbackSettings.restoring(earlier, in: earlier + "formats: enforce\n".utf8) == earlier)
+  }
+
   @Test func aSecretsFormatIsCheckedOnceItIsOpen() throws {
     let schema: String = #"{"properties": {"v": {"format": "url"}}}"#
     let secret: String = "!from vault:a/b#c"

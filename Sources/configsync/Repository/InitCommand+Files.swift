@@ -70,7 +70,8 @@ extension InitCommand {
           message: 'replicas may at most double from one commit to the next',
         }
         for key in std.objectFields(config)
-        if key in previous && config[key] > 2 * previous[key]
+        if key in previous && std.isNumber(config[key]) && std.isNumber(previous[key])
+           && previous[key] > 0 && config[key] > 2 * previous[key]
       ]
 
       """#

@@ -1,4 +1,5 @@
 import ConfigModel
+import Jsonnet
 
 /// The keys that a policy reads, which it declares with comments such as `// configsync:keys /*/api/replicas`.
 ///
@@ -43,6 +44,23 @@ struct DeclaredKeys: KeyMatcher {
           "a pattern matches whole keys, including the source's prefix; '/a/**' matches all under '/a'"
       )
     }
+  }
+
+  /// Returns a policy's source with a wrapper that drops the undeclared keys of its arguments. No line moves.
+  ///
+  /// A nested object, which a test may pass for `config.production`, is kept whole.
+  func restricting(_ source: [UInt8]) -> [UInt8] {
+    guard !isAll, errors.isEmpty else { return source }
+    let list: String = patterns.map { JsonnetEvaluator.quoted($0.glob.pattern) }.joined(
+      separator: ", ")
+    let wrapper: String = """
+
+      );
+      local isDeclared(key) = std.native('configsync')(std.toString(['isDeclared', key, [\(list)]])) == 'true';
+      local only(keys) = {[key]: keys[key] for key in std.objectFields(keys) if !std.member(key, '/') || isDeclared(key)};
+      if std.isFunction(configsync_policy) then function(config, previous) configsync_policy(only(config), only(previous)) else configsync_policy
+      """
+    return Array("local configsync_policy = (".utf8) + source + wrapper.utf8
   }
 
   static func == (left: DeclaredKeys, right: DeclaredKeys) -> Bool {

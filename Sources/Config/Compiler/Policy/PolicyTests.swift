@@ -22,6 +22,16 @@ public enum PolicyTests {
   /// Runs all tests of a tree. Folders and files whose names begin with a dot are skipped.
   public static func run(_ tree: SourceTree) -> [PolicyTestResult] {
     let sources = JsonnetSources(tree, library: PolicyLibrary())
+    // A test must not pass thanks to a key that the policy would never get.
+    let load: JsonnetLoader = { directory, path in
+      let found: JsonnetImport = sources.load(directory, path)
+      guard case .found(let file, let bytes) = found, JsonnetStage.isJsonnet(file) else {
+        return found
+      }
+      return .found(
+        path: file, bytes: DeclaredKeys(in: SourceText(file: file, bytes: bytes)).restricting(bytes)
+      )
+    }
     var results: [PolicyTestResult] = []
     let deadline = JsonnetDeadline()
     let files = tree.files.filter { file in
@@ -37,7 +47,7 @@ public enum PolicyTests {
         name: file.path, source: source,
         variables: [("namespace", ""), ("file", file.path), ("source", "")])
       program.host = sources.library?.host
-      for result in JsonnetEvaluator.evaluate([program], by: deadline, load: sources.load) {
+      for result in JsonnetEvaluator.evaluate([program], by: deadline, load: load) {
         results += read(result, of: file.path, sources)
       }
     }

@@ -5,7 +5,8 @@ enum RollbackSettings {
   private typealias Section = (name: String, text: [UInt8])
 
   private static let determiningKeys: Set<String> = [
-    "allowCiphertext", "compose", "encode", "files", "layers", "limits", "nulls", "prefix", "root",
+    "allowCiphertext", "compose", "encode", "files", "formats", "layers", "limits", "nulls",
+    "prefix", "root",
     "schemas", "types",
   ]
 

@@ -52,7 +52,11 @@ extension Compilation {
     let isReadable: Bool = fileCount > 0 && !diagnostics.contains { $0.code == .limitFiles }
     let content: [Diagnostic] =
       isReadable ? ContentReview.warnings(in: tree, settings: settings, cache: cache) : []
-    return (diagnostics + review.warnings + content.filter { !unknownKeys.contains($0.span) })
+    let policies: [Diagnostic] =
+      keySpace == nil
+      ? [] : PolicyStage.laterFailures(in: tree, settings: settings, cache: cache.unfiltered)
+    return
+      (diagnostics + review.warnings + policies + content.filter { !unknownKeys.contains($0.span) })
       .withoutQuotedSecrets.sortedByPlace()
   }
 }

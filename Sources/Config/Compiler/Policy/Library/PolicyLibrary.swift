@@ -50,6 +50,11 @@ final class PolicyLibrary: Sendable {
     case ("matches", 3):
       return try String(matches(string(in: call[1]), pattern: string(in: call[2])))
     case ("isGoRegex", 2): return try String(GoPatternSyntax.isValid(string(in: call[1])))
+    case ("isDeclared", 3):
+      let key = ConfigPath(key: try string(in: call[1]))
+      // `DeclaredKeys` has reported malformed patterns.
+      let globs: [Glob] = call[2].asList.compactMap { try? Glob($0.scalarText ?? "", of: .keys) }
+      return String(globs.contains { $0.matches(key: key) })
     default: throw JsonnetHostError("'\(Self.path)' has no such function")
     }
   }
