@@ -24,6 +24,21 @@ struct SlipTests {
     #expect(found.allSatisfy { $0.severity == .warning && $0.related.count == 1 && $0.hint != nil })
   }
 
+  @Test func anOutlineRulesOutNoSlip() {
+    var names: [String] = [""]
+    for _ in 1...4 {
+      names = names.flatMap { name in ["a", "B", "b", "_"].map { name + $0 } } + [""]
+    }
+    let outlines: [Spelling.Outline] = names.map(Spelling.Outline.init)
+    let missed: [String] = names.indices.flatMap { first in
+      names.indices.filter {
+        !outlines[first].mayBeSlip(for: outlines[$0])
+          && Spelling.isSlip(names[first], for: names[$0])
+      }.map { names[first] + " " + names[$0] }
+    }
+    #expect(missed == [])
+  }
+
   @Test(arguments: [
     "prodution/cache.yaml", "production/cahce.yaml", "web/values-stagign.yaml",
     "web/valeus-staging.yaml", "web/values-staging.yml",

@@ -99,25 +99,23 @@ struct PolicyStage {
   /// Returns the files that match a pattern of the settings, without duplicates.
   private mutating func policies() -> [SourceTree.File] {
     guard !settings.policies.isEmpty else { return [] }
-    var found: [SourceTree.File] = []
-    var used = Set<Int>()
-    for file in tree.files where JsonnetStage.isJsonnet(file.path) && !PolicyTests.isTest(file.path)
-    {
-      let matching = settings.policies.indices.filter {
-        settings.policies[$0].pattern.matches(file.path)
+    var found: [ConfigPath: SourceTree.File] = [:]
+    for policy in settings.policies {
+      // Every commit asks, so only the files under the pattern's literal start are read.
+      let start = String(decoding: policy.pattern.fixedStart.utf8.dropFirst(), as: UTF8.self)
+      let files: [SourceTree.File] = tree.files(below: start).filter {
+        JsonnetStage.isJsonnet($0.path) && !PolicyTests.isTest($0.path)
+          && policy.pattern.matches($0.path)
       }
-      guard !matching.isEmpty else { continue }
-      used.formUnion(matching)
-      found.append(file)
-    }
-    for (index, policy) in settings.policies.enumerated() where !used.contains(index) {
+      for file in files { found[ConfigPath(escaped: file.path)] = file }
+      guard files.isEmpty else { continue }
       diagnostics.append(
         Diagnostic(
           .configInvalid, at: policy.span,
           "no policy file matches '\(policy.pattern.pattern)'",
           hint: "patterns are relative to configsync.yaml; a policy is a '.jsonnet' file"))
     }
-    return found
+    return found.sorted { $0.key < $1.key }.map(\.value)
   }
 
   // MARK: - Answers

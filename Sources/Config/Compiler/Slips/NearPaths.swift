@@ -15,6 +15,8 @@ struct NearPaths {
   private var stepsLeft: Int = NearPaths.stepLimit
   /// The nodes with each name.
   private var places: [ExactText: [Int]] = [:]
+  /// The outline of each node's name.
+  private var outlines: [Spelling.Outline] = []
   private let lowerLayers: (Int32) -> Set<Int32>
   /// The start of the message about a path that the other files lack.
   private let absence: String
@@ -50,6 +52,7 @@ struct NearPaths {
         && checked.contains(nodes[$0].files[0])
     }
     guard !unique.isEmpty else { return }
+    outlines = nodes.map { Spelling.Outline(of: $0.name) }
     places = Dictionary(grouping: nodes.indices) { nodes[$0].identity }
     for node in unique where stepsLeft > 0 && nodes[node].name != PathIndex.item {
       let lower: Set<Int32> = lowerLayers(nodes[node].files[0])
@@ -72,6 +75,7 @@ struct NearPaths {
     guard siblings.count <= Self.siblingLimit else { return nil }
     stepsLeft -= siblings.count
     let candidates: [Int] = siblings.filter { sibling in
+      guard outlines[node].mayBeSlip(for: outlines[sibling]) else { return false }
       let other: PathIndex.Node = index.nodes[sibling]
       return sibling != node && other.files != own.files
         && Spelling.isSlip(own.name, for: other.name)

@@ -1,6 +1,25 @@
 import ConfigModel
 
 extension Spelling {
+  /// A summary of a name that rules out most slips without reading the name again.
+  struct Outline {
+    private let count: Int
+    private let first: UInt8?
+    private let last: UInt8?
+
+    init(of name: String) {
+      let folded: String.UTF8View = PropertyName.identity(of: name).description.utf8
+      count = folded.count
+      first = folded.first
+      last = folded.last
+    }
+
+    /// Returns false only if `isSlip` does. One slip changes both ends of a name only if that is very short.
+    func mayBeSlip(for other: Outline) -> Bool {
+      abs(count - other.count) <= 1 && (first == other.first || last == other.last || count <= 2)
+    }
+  }
+
   /// Returns true if a name differs from another only in case and separators, or by one letter that is
   /// missing, added, wrong or swapped. Numbered names, such as `db1` and `zone-a`, are no slips.
   static func isSlip(_ name: String, for meant: String) -> Bool {
