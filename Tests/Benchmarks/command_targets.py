@@ -65,8 +65,8 @@ def validation(options: argparse.Namespace) -> Iterator[Row]:
     """Measures `validate` with a schema, beside three other validators."""
     script = os.path.join(ROOT, "Tests", "Benchmarks", "python_validator.py")
     peers = [
-        ("cue vet", [CUE, "vet", "jsonschema:", SCHEMA, "yaml:"], 20, 1),
-        ("Sourcemeta", [sourcemeta(), "validate", SCHEMA], 2000, 1),
+        ("cue vet", [CUE, "vet", "jsonschema:", SCHEMA, "yaml:"], 20, 1.5),
+        ("Sourcemeta", [sourcemeta(), "validate", SCHEMA], 2000, 1.2),
         ("PyYAML", [peer_program("python"), script, SCHEMA], 2000, 5),
     ]
     for name, peer, count, bar in peers:

@@ -16,6 +16,7 @@ from collections.abc import Callable, Iterator
 import command_targets
 import commit_targets
 import layer_targets
+import policy_targets
 import store_targets
 from bars import HEADER, Row
 from cluster import ROOT
@@ -29,6 +30,7 @@ PARTS: dict[str, Callable[[argparse.Namespace], Iterator[Row]]] = {
     "startup": command_targets.startup,
     "validate": command_targets.validation,
     "layers": layer_targets.layers,
+    "policy": policy_targets.policy,
     "compile": commit_targets.compilation,
     "memory": store_targets.memory,
 }
