@@ -8,7 +8,9 @@
 serve
 take_example repository
 change production/web.yaml "s/8081/${ports[3]}/"
-export PATH=${program%/*}:$PATH
+# The example calls `configsync`, and a release's binary has another name.
+mkdir "$work/bin" && ln -s "$program" "$work/bin/configsync"
+export PATH=$work/bin:$PATH
 background worker "$program" exec --prefix /production/worker/ -- "$project/Examples/shell/worker.sh"
 background web env -C "$work" "$project/Examples/nginx/run.sh"
 page() { curl -s "http://127.0.0.1:${ports[3]}/hello"; }
