@@ -74,7 +74,7 @@ struct OrphanedOverrides {
     return found
   }
 
-  /// One of the two trees.
+  /// The tree before or after the change.
   private struct Side {
     let tree: SourceTree
     private let settings: Settings

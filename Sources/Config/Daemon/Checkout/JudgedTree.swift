@@ -96,12 +96,8 @@ package struct JudgedTree {
         return
       }
       let cut = try repository.shallowCommits()
-      if let live, !cut.isEmpty, try !repository.isAncestor(live, of: tip) {
-        throw OperationError(
-          .unknown,
-          "the clone is missing commits between \(live.short) and \(tip.short): fetch them "
-            + "with 'git fetch --deepen 50'"
-        )
+      if let live, !cut.isEmpty {
+        try JudgedTree.requireCommits(from: live, to: tip, in: repository)
       }
       if live == nil, cut.contains(tip), try JudgedTree.isFirstHere(tip, in: repository) {
         try self.init(tree, try JudgedTree.compileAlone(tree, cache))
@@ -171,6 +167,17 @@ package struct JudgedTree {
     }
     return try await LayerChangeReview.warnings(
       from: source.tree(of: base), to: tree, compiledAs: compilation, cache: cache)
+  }
+
+  /// - Throws: `OperationError` if a shallow clone lacks commits between the two.
+  private static func requireCommits(
+    from live: CommitID, to tip: CommitID, in repository: GitRepository
+  ) throws {
+    guard try !repository.isAncestor(live, of: tip) else { return }
+    throw OperationError(
+      .unknown,
+      "the clone is missing commits between \(live.short) and \(tip.short): fetch them "
+        + "with 'git fetch --deepen 50'")
   }
 
   /// Returns true if a shallow clone lacks the commit before this one.
