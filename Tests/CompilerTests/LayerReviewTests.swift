@@ -47,7 +47,7 @@ struct LayerReviewTests {
     let cache = CompileCache()
     let history = CommitHistory(by: ["a@b"]) { $0 == 1 ? old : nil }
     var compilation: Compilation = compile(new, after: history, cache: cache)
-    compilation.diagnostics += LayerChangeReview.warnings(
+    compilation.diagnostics += ChangeReview.warnings(
       from: old, to: new, compiledAs: compilation, cache: cache)
     #expect(compilation.keySpace != nil, "a warning must not refuse the commit")
     let names: [String] = Array(Self.files.keys) + edits.keys
@@ -127,7 +127,7 @@ struct LayerReviewTests {
         settings: "layers: {prod: [base]}\nfiles: [{match: '**/{conf.d/*,*.conf}', encode: raw}]",
         files: $0.merging(["base/" + base: "v: 1", "prod/other.yaml": "v: 1"]) { $1 })
     }
-    let found: [Diagnostic] = LayerChangeReview.warnings(
+    let found: [Diagnostic] = ChangeReview.warnings(
       from: trees[0], to: trees[1], compiledAs: compileValues(trees[1]), cache: CompileCache())
     #expect(found.summary == (warns ? "warning layer.removed" : ""))
   }

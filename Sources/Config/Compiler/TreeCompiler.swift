@@ -27,6 +27,9 @@ struct TreeCompiler {
 
   private let keySpaceBytes: Int
 
+  /// The documents that have a schema, or may be flag files.
+  var checkedDocuments: [Document] { units.flatMap(\.unit.documents).map(\.document) }
+
   init(
     tree: SourceTree, cache: CompileCache, deadline: JsonnetDeadline,
     keySpaceBytes: Int = CompilerLimits.keySpaceBytes

@@ -28,7 +28,7 @@ struct PlanWarnings {
     }
     var all: [Diagnostic] = StandingWarnings.warnings(in: tree, after: live, cache: cache)
     if let base: CommitID = merge?.base ?? plan.head {
-      all += try await source.layerWarnings(
+      all += try await source.changeWarnings(
         from: base, to: last.facts.commit, compiledAs: compileValues(tree, cache: cache),
         cache: cache)
     }

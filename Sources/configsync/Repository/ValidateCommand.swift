@@ -128,7 +128,7 @@ struct ValidateCommand: AsyncParsableCommand {
       reviewed.diagnostics.removeAll { $0.severity != .error }
       return reviewed
     }
-    reviewed.diagnostics += try await judged.layerWarnings(cache: cache)
+    reviewed.diagnostics += try await judged.changeWarnings(cache: cache)
     reviewed.diagnostics = reviewed.diagnostics(reviewing: judged.tree, by: review, cache: cache)
     var failing: [Diagnostic] =
       strict ? reviewed.diagnostics.filter { $0.severity == .warning } : []

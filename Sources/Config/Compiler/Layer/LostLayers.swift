@@ -158,9 +158,17 @@ struct LostLayers {
         Diagnostic(
           code, severity, at: SourceSpan(file: loss.path), key: loss.key,
           "\(verb) this layer changes " + shortList(of: keys, limit: 3),
-          hint: "restore the layer; " + Self.consent))
+          hint: "restore the layer; " + retirement(of: loss) + Self.consent))
     }
     return found
+  }
+
+  /// A namespace that has lost all its files stays, with the values of its layers.
+  private func retirement(of loss: Loss) -> String {
+    guard let namespace: String = settings.layers(of: loss.key)?.namespace,
+      loss.key == settings.prefix.appending(namespace)
+    else { return "" }
+    return "to retire '\(namespace)', also remove it from 'layers'; "
   }
 
   private func isCaused(_ change: KeySpaceDiff.Change, byLossOf file: String) -> Bool {

@@ -75,8 +75,8 @@ extension FindingGuide {
     Fix the spelling, or state the rule with another keyword.
     schema.unchecked
     A note: a file names its schema by a URL that no schema of the repository has as its `$id`. \
-    It is a warning if SOPS has encrypted `$schema`. The file is not validated against that \
-    schema.
+    It is a warning if SOPS has encrypted `$schema`, or if a change moves keys to a file that \
+    their rule doesn't match. The file is not validated against that schema.
     Keep a copy of the schema in the repository; nothing is ever fetched. For a SOPS file, name \
     it under `files`.
     flag.invalid

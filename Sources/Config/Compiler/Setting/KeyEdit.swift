@@ -90,7 +90,7 @@ package struct KeyEdit: Sendable {
     guard !files.isEmpty else { return [] }
     let all: [Diagnostic] =
       StandingWarnings.warnings(in: tree, after: original, cache: cache)
-      + LayerChangeReview.warnings(from: original, to: tree, compiledAs: after, cache: cache)
+      + ChangeReview.warnings(from: original, to: tree, compiledAs: after, cache: cache)
     return all.isEmpty
       ? [] : StandingWarnings(in: [original], cache: cache).added(among: all, in: tree)
   }

@@ -158,14 +158,14 @@ package struct JudgedTree {
     }
   }
 
-  /// Returns the warnings about what the change takes out of layers.
-  package func layerWarnings(cache: CompileCache) async throws -> [Diagnostic] {
-    guard let (source, base, tip) = change, compilation.settings.hasLayers else { return [] }
+  /// Returns the warnings about what the change takes out of layers and schemas.
+  package func changeWarnings(cache: CompileCache) async throws -> [Diagnostic] {
+    guard let (source, base, tip) = change, compilation.settings.reviewsChanges else { return [] }
     if let tip {
-      return try await source.layerWarnings(
+      return try await source.changeWarnings(
         from: base, to: tip, compiledAs: compilation, cache: cache)
     }
-    return try await LayerChangeReview.warnings(
+    return try await ChangeReview.warnings(
       from: source.tree(of: base), to: tree, compiledAs: compilation, cache: cache)
   }
 
