@@ -36,6 +36,8 @@ extension CommitFacts {
 
   /// The consents that the title gives, such as `[allow-prune]`. Unlike trailers, it survives every squash.
   package var consentsInTitle: [Trailer] {
+    // Every commit is asked, and a regular expression is compiled anew for each use.
+    guard title.utf8.contains(UInt8(ascii: "[")) else { return [] }
     // A revert quotes another commit's title.
     let own: String = title.replacing(/(?:Revert|Roll back to) "(?:.*"|.*)/, with: "")
     return ["Prune", "Plaintext"].filter { own.lowercased().contains("[allow-\($0.lowercased())]") }

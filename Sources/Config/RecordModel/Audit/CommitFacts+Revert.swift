@@ -9,6 +9,8 @@ extension CommitFacts {
   ///
   /// Leading tags are ignored: those in brackets, with a digit or with a final colon, as in `[prod] INC-42 db: Revert`.
   package static func isRevertTitle(_ title: String) -> Bool {
+    // Every commit is asked, and a regular expression is compiled anew for each use.
+    guard title.lowercased().contains("revert") || title.contains("Roll back") else { return false }
     var rest: Substring = title[...]
     while true {
       rest = rest.drop(while: \.isWhitespace)
