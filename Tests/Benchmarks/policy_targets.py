@@ -18,6 +18,8 @@ SERVICES = 500
 # Two environments inherit these keys from each service, which gives 24,000.
 KEYS = 24
 COMMITS = 300
+# The policy is evaluated for the first commit, and again for the first one with previous keys.
+WARM_UP = 2
 
 
 def commit(folder: Path) -> None:
@@ -39,13 +41,13 @@ def generate(folder: Path, *, has_policy: bool) -> None:
     for number in range(SERVICES):
         (folder / f"config/base/service-{number}.yaml").write_text("replicas: 2\n" + options)
     (folder / "config/jobs").mkdir()
-    for number in range(COMMITS + 1):
+    for number in range(WARM_UP + COMMITS):
         (folder / "config/jobs/report.yaml").write_text(f"batch: {number}\n")
         commit(folder)
 
 
 def commit_milliseconds(repository: Path) -> float:
-    """Returns the time for each commit after the first, which a new member gets one by one."""
+    """Returns the time for each commit after the warm-up, which a new member gets one by one."""
     with ExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory())
         cluster = Cluster("member", [RELEASE, "server"], 1, folder)
@@ -54,9 +56,9 @@ def commit_milliseconds(repository: Path) -> float:
         command = [RELEASE, "apply", *flags]
         with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as apply:
             times = [time.monotonic() for line in apply.stdout or [] if "revision" in line]
-    if apply.returncode != 0 or len(times) <= COMMITS:
-        raise SystemExit(f"bench: apply reported {len(times)} of {COMMITS + 1} commits")
-    return 1e3 * (times[COMMITS] - times[0]) / COMMITS
+    if apply.returncode != 0 or len(times) < WARM_UP + COMMITS:
+        raise SystemExit(f"bench: apply reported {len(times)} of {WARM_UP + COMMITS} commits")
+    return 1e3 * (times[WARM_UP + COMMITS - 1] - times[WARM_UP - 1]) / COMMITS
 
 
 def validate_milliseconds(repository: Path) -> float:
