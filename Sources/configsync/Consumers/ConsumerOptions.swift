@@ -135,7 +135,7 @@ struct ConsumerOptions: ParsableArguments {
   /// Rejects a prefix without keys, which is mostly a misspelt one.
   func checkPresence(of keys: ConfigKeys) throws {
     guard !allowEmpty,
-      let empty: ConfigKeys = keys.all.first(where: { $0.count == 0 && !$0.hasOmittedKeys })
+      let empty: ConfigKeys = keys.all.first(where: { $0.count == 0 && $0.omitted.isEmpty })
     else {
       return
     }

@@ -38,6 +38,10 @@ final class DevLog: Sendable {
     guard !new.isEmpty else { return }
     logger.warning(
       "omitted the keys whose secrets can't be opened here",
-      metadata: ["keys": "\(shortList(of: new.map(\.text), limit: 20))"])
+      metadata: [
+        "keys": "\(shortList(of: new.map(\.text), limit: 20))",
+        "hint":
+          "a consumer of several prefixes gets an earlier prefix's value instead, which 'exec --repo' avoids",
+      ])
   }
 }

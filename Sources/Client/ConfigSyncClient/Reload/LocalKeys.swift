@@ -34,7 +34,13 @@ package struct LocalKeys: Sendable {
         }
       }
       keys.set(storedMarks: marks.filter { $0.key.starts(with: TypeMark.key(for: folder).utf8) })
-      keys.hasOmittedKeys = omitted.contains { $0.starts(with: folder.utf8) }
+      for key in omitted {
+        if key.starts(with: folder.utf8), let name: ExactText = keys.name(of: key) {
+          keys.omitted.insert(name)
+        } else if ownKey?.utf8.elementsEqual(key) == true {
+          keys.omitted.insert(ExactText(""))
+        }
+      }
       return keys
     }
     var first: ConfigKeys = all[0]

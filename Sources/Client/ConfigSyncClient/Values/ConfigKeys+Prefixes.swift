@@ -21,7 +21,7 @@ extension ConfigKeys {
   package var count: Int { entries.count + (own == nil ? 0 : 1) }
 
   /// Returns the keys of all prefixes as those of the first. A key or an indexed list replaces that of an earlier
-  /// prefix. With several prefixes, a key `own` is named by its last segment.
+  /// prefix, even if it is omitted. With several prefixes, a key `own` is named by its last segment.
   package func merged() -> ConfigKeys {
     guard !others.isEmpty else { return self }
     var result: ConfigKeys = ConfigKeys(prefix: prefix, revision: revision)
@@ -36,8 +36,11 @@ extension ConfigKeys {
       }
       result.entries.merge(layer.entries) { $1 }
       result.maps.formUnion(layer.maps)
-      if let own: Entry = layer.own, let name: ExactText = ExactText(layer.ownKey).segments.last {
-        result.entries[name] = own
+      for name in layer.omitted { result.entries[name] = nil }
+      if layer.own != nil || layer.omitted.contains(ExactText("")),
+        let name: ExactText = ExactText(layer.ownKey).segments.last
+      {
+        result.entries[name] = layer.own
       }
     }
     return result
@@ -62,7 +65,7 @@ extension ConfigKeys {
 
   private var indexedLists: Set<ExactText> {
     var children: [ExactText: Set<String>] = [:]
-    for name in entries.keys {
+    for name in omitted.union(entries.keys) {
       for (folder, child) in zip(name.folders, name.segments.dropFirst()) {
         children[folder, default: []].insert(child.description)
       }

@@ -43,8 +43,8 @@ public struct ConfigKeys: Hashable, Sendable {
   package var lacksMarks: Bool = false
   /// True if a rollout's candidate is laid over the live keys of `revision`.
   package var isCandidate: Bool = false
-  /// True if a local run has left out secrets, so that the prefix may be empty although it is spelled right.
-  package var hasOmittedKeys: Bool = false
+  /// The names that a local run has left out, because their secrets can't be opened. The name of `own` is empty.
+  package var omitted: Set<ExactText> = []
 
   /// Creates keys without a store, as for a test of a service.
   ///
