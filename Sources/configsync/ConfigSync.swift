@@ -24,7 +24,8 @@ struct ConfigSync: AsyncParsableCommand {
       CommandGroup(
         name: "Write configuration",
         subcommands: [
-          InitCommand.self, ImportCommand.self, SetCommand.self, ValidateCommand.self,
+          InitCommand.self, ImportCommand.self, SetCommand.self, UnsetCommand.self,
+          ValidateCommand.self,
           TestCommand.self,
           BuildCommand.self,
           DiffCommand.self, SchemaCommand.self, SecretCommand.self, CommentCommand.self,
@@ -236,7 +237,10 @@ enum UsageAdvice {
     let (command, path): (any ParsableCommand.Type, [String]) = CommandNames.resolve(arguments)
     if path == ["log"], message.contains("\nUsage: ") {
       return
-        "\nLimit the list with -n COUNT, --since and --until, and see a commit's keys with 'configsync show REVISION'"
+        "\nLimit the list with -n COUNT, --since and --until, and see the values with --patch"
+    }
+    if path == ["secret", "rotate"], message.contains("nexpected argument") {
+      return "\nTo give a secret a new value, use 'configsync secret seal KEY'"
     }
     guard message.contains("nexpected argument"),
       let definitions = try? RepeatedFlags.definitions(of: command)

@@ -6,14 +6,15 @@ import Testing
 @testable import Compiler
 
 struct KeyEditTests {
-  private static let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-    .appendingPathComponent("Fixtures/Edits/set.txt")
+  private static let fixtures: URL = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
+    .appendingPathComponent("Fixtures/Edits")
 
-  @Test func eachEditGivesTheFilesOfItsFixture() throws {
-    let script = try Script(url: Self.script)
+  @Test(arguments: ["set.txt", "unset.txt", "defaults-and-lists.txt"])
+  func eachEditGivesTheFilesOfItsFixture(name: String) throws {
+    let script = try Script(url: Self.fixtures.appendingPathComponent(name))
     let found: [[String]] = try script.cases.map(Self.result)
     if Script.mustUpdate { try script.update(found) }
-    #expect(found.count > 30, "the fixture is read")
+    #expect(found.count > 10, "the fixture is read")
     for (item, lines) in zip(script.cases, found) {
       #expect(lines == item.expected, "\(item.name)")
     }
@@ -50,6 +51,17 @@ struct KeyEditTests {
     #expect(edited > 300 && refused < edited / 4, "\(edited) edited, \(refused) refused")
   }
 
+  @Test func aLongListKeepsItsComments() throws {
+    let text: (Int) -> String = { weight in
+      "routes:\n" + (0..<500).map { "  - name: r\($0) # why\n    weight: \(weight)\n" }.joined()
+    }
+    let list: String = (0..<500).map { #"{"name": "r\#($0)", "weight": 2}"# }.joined(separator: ",")
+    let edit = try KeyEdit(
+      KeyRequest(assignments: [.init(key: "a/routes", value: .text("[\(list)]"))]),
+      in: configuredTree(settings: "", files: ["a.yaml": text(1)]), cache: CompileCache())
+    #expect(try edit.tree.file(at: "a.yaml")?.bytes().elementsEqual(text(2).utf8) == true)
+  }
+
   @Test func theMessageNamesEveryChangedKeyButNoValue() throws {
     let files: [String: String] = [
       "configsync.yaml": "apiVersion: configsync/v1\nlayers: {a: [base], b: [base]}\n",
@@ -58,11 +70,16 @@ struct KeyEditTests {
     let tree: SourceTree = Self.tree(of: files.map { ($0.key, Array($0.value.utf8)) })
     var request = KeyRequest(assignments: [.init(key: "a/api/host", value: .text("new"))])
     let own = try KeyEdit(request, in: tree, cache: CompileCache())
-    #expect(own.message(reason: "A\nB") == "Set /a/api/host\n\nReason: A B\n")
+    #expect(own.message(with: EditMessage(reason: "A\nB")) == "Set /a/api/host\n\nReason: A B\n")
+    var titled = EditMessage(title: "Move the API", reason: "Cheaper")
+    titled.allowsPrune = true
+    #expect(
+      own.message(with: titled)
+        == "Move the API [allow-prune]\n\nReason: Cheaper\n\nChanged keys:\n- /a/api/host\n")
     request.scope = .shared
     let shared = try KeyEdit(request, in: tree, cache: CompileCache())
     #expect(
-      shared.message(reason: nil)
+      shared.message(with: EditMessage())
         == "Set /a/api/host, /b/api/host\n\nChanged keys:\n- /a/api/host\n- /b/api/host\n")
     #expect(own.purpose != shared.purpose)
   }
@@ -70,7 +87,7 @@ struct KeyEditTests {
   private static func otherText(for value: ConfigValue) -> String? {
     switch value.content {
     case .string: "1.20"
-    case .number: "4711"
+    case .number(let digits): digits.contains { ".eE".contains($0) } ? "47.5" : "4711"
     case .boolean(let flag): String(!flag)
     default: nil
     }
@@ -90,11 +107,17 @@ struct KeyEditTests {
     var request = KeyRequest(
       assignments: lines.map { $0.components(separatedBy: "\t") }.filter { $0.count > 1 }.map {
         let text = String(decoding: Script.unescape($0[1]), as: UTF8.self)
-        return KeyRequest.Assignment(
-          key: $0[0], value: text == "--from" ? .copy(from: $0[2]) : .text(text))
+        let value: KeyRequest.Value =
+          switch text {
+          case "--from": .copy(from: $0[2])
+          case "--unset": .unset
+          default: .text(text)
+          }
+        return KeyRequest.Assignment(key: $0[0], value: value)
       })
     request.scope = lines.contains("--shared") ? .shared : .document
     request.allowsNewKeys = lines.contains("--new")
+    request.allowsDeletion = lines.contains("--delete")
     let edit: KeyEdit
     do {
       edit = try KeyEdit(request, in: tree(of: item.files.dropLast()), cache: CompileCache())
@@ -106,7 +129,7 @@ struct KeyEditTests {
     }
     return try ["changes:" + edit.diff.changes.map { " \($0.key)" }.joined()] + edit.warnings
       + edit.files.flatMap { path in
-        try [path + ":"]
+        try [path + (edit.tree.file(at: path) == nil ? " is deleted" : ":")]
           + (edit.tree.file(at: path)?.bytes() ?? []).split(
             separator: 0x0a, omittingEmptySubsequences: false
           ).dropLast().map {

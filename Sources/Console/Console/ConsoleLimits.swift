@@ -2,6 +2,16 @@
 package enum ConsoleLimits {
   /// Other environments on a service's page. Further ones can be compared in pairs.
   static let environments: Int = 12
+  /// The services on a page of the overview. The next page has the rest.
+  static let services: Int = 50
+  /// The pairs of a service and an environment past which the overview says that it is incomplete.
+  static let serviceCells: Int = 10_000
+  /// The keys that one read of the overview's search for services returns.
+  static let surveyedKeys: Int = 32
+  /// The keys of one edit. A further one gets 400.
+  static let editedKeys: Int = 20
+  /// The changed keys whose values a row of the commit list shows. The commit's page has the rest.
+  static let listedValues: Int = 3
   /// The rows of a page, and the folders of one. The next page has the rest.
   static let rows = 200
   static let folders = 100

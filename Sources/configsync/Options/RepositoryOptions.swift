@@ -32,9 +32,14 @@ struct RepositoryOptions: ParsableArguments {
     try GitRepository.nearest(to: repo, path: givenPath)
   }
 
-  func open() throws -> GitRepository {
+  func open() throws -> GitRepository { try GitRepository.opening(repo, directory: path) }
+}
+
+extension GitRepository {
+  /// - Throws: `CommandFailure` if there is no repository.
+  static func opening(_ location: String, directory: SourceDirectory) throws -> GitRepository {
     do {
-      return try GitRepository(repo, directory: path)
+      return try GitRepository(location, directory: directory)
     } catch {
       throw CommandFailure(.unknown, error.description)
     }

@@ -10,7 +10,7 @@ struct SecretCommand: ParsableCommand {
 
       Examples:
         configsync secret keygen --out ~/acme.key --recovery-out ~/acme-recovery.key
-        configsync secret seal config/production/database.yaml password
+        configsync secret seal production/database/password
       """,
     subcommands: [
       SecretKeygenCommand.self, SecretSealCommand.self, SecretOpenCommand.self,

@@ -14,6 +14,8 @@ struct SecretRotateCommand: AsyncParsableCommand {
       are notified. Give the reconciler the new key before you push, and keep the previous key for \
       reverts.
 
+      To give a secret a new value, use 'configsync secret seal KEY' instead.
+
       Values that were sealed to another public key file are resealed too, and listed. Review \
       them before you push: the new keys can decrypt them.
 
@@ -42,6 +44,12 @@ struct SecretRotateCommand: AsyncParsableCommand {
     }
     let recipients = try folder.publicKeys(in: keyFile)
     let keys = try keys.settings().privateKeys()
+    guard !keys.isEmpty || (try? folder.files(with: SealedValue.mark).isEmpty) == true else {
+      throw CommandFailure(
+        .no,
+        "resealing needs a private key: pass --secret-key FILE. To give a secret a new value, use 'configsync secret seal KEY'"
+      )
+    }
     let keyFiles = PublicKeyFiles(in: folder.tree, settings: folder.settings)
     let committed = noCommit ? nil : try await folder.repository.tree(at: "HEAD")
     var files: [(path: String, bytes: [UInt8])] = []

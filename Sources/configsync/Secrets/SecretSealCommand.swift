@@ -2,32 +2,46 @@ public import ArgumentParser
 import Compiler
 import Daemon
 import Foundation
-import KeyServices
+import GitSource
 public import RecordModel
 import Sealing
 
 extension SecretType: ExpressibleByArgument {}
 extension SecretBinding.Scope: ExpressibleByArgument {}
 
-struct SecretSealCommand: ParsableCommand {
+struct SecretSealCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "seal", abstract: "Seal a value and write it to a file.",
+    commandName: "seal", abstract: "Seal a value, and write it to the file where its key belongs.",
     discussion: """
       Reads the value from standard input, or prompts for it. The trailing newline is removed from \
       single-line input. No private key is required.
 
+      With a key, it finds and validates the file as 'set' does, and can push the change or open a \
+      pull request. With a file and a path, it only edits that file.
+
       Examples:
+        configsync secret seal production/database/password --pull-request github
+        configsync secret seal production/web/tls/key --new < server.key
         configsync secret seal config/production/database.yaml password
-        configsync secret seal config/production/web.yaml tls/key < server.key
       """)
 
-  @Argument(help: "The configuration file. Created if it does not exist.")
-  var file: String
+  @Argument(
+    help: ArgumentHelp(
+      "The key, or a configuration file, which is created if it does not exist.",
+      valueName: "key|file"))
+  var name: String
 
-  @Argument(help: "The path to the value within the file, such as database/password.")
-  var path: String
+  @Argument(
+    help: ArgumentHelp(
+      "With a file: the path to the value within it, such as database/password.",
+      valueName: "value-path"))
+  var valuePath: String?
 
-  @OptionGroup var repository: RepositoryOptions
+  @Flag(help: "Allow a key that doesn't exist yet.")
+  var new: Bool = false
+
+  @Flag(help: "Edit the layer that defines the value, and so all keys that inherit it.")
+  var shared: Bool = false
 
   @Option(help: "The value's type. Default: the type of the secret being replaced, or string.")
   var type: SecretType?
@@ -42,10 +56,65 @@ struct SecretSealCommand: ParsableCommand {
   @Flag(name: .customLong("print"), help: "Print the sealed value instead of modifying the file.")
   var prints = false
 
-  func run() throws {
-    let folder = try SealingFolder(repository.open())
-    let recipients = try folder.publicKeys(for: folder.path(of: file))
-    let target = prints ? nil : try folder.read(file, absence: .isEmpty)
+  @OptionGroup var options: EditOptions
+
+  /// The errors quote no argument, since one may be the secret.
+  func validate() throws {
+    guard valuePath != nil else {
+      if prints { throw ValidationError("--print needs a file and a path within it") }
+      guard name.contains("=") else { return }
+      throw ValidationError("pass only the key, and provide the value on standard input")
+    }
+    guard !options.flags.namesRemote, !options.dryRun, !shared, options.form.output == .text else {
+      throw ValidationError(
+        "--push, --pull-request, --dry-run, --shared and -o need a key as the only argument. The value is read from standard input"
+      )
+    }
+  }
+
+  func run() async throws {
+    if let valuePath { return try seal(at: valuePath) }
+    var isDirectory: ObjCBool = false
+    if FileManager.default.fileExists(atPath: name, isDirectory: &isDirectory),
+      !isDirectory.boolValue
+    {
+      throw CommandFailure(
+        .unknown,
+        "'\(printableLine(name))' is a file: add the path within it, or name a key instead")
+    }
+    var request = KeyRequest(assignments: [KeyRequest.Assignment(key: name, value: .secret)])
+    request.scope = shared ? .shared : .document
+    request.allowsNewKeys = new
+    let secret = EnteredSecret()
+    var confirmed: Set<String> = []
+    var editor = KeyEditor(request, options: options)
+    editor.sealer = { file, keys, tree, currentType in
+      let recipients: [PublicSealingKey] = try file.settings.publicKeys(for: file.path, in: tree)
+      let former: SealedValue? = file.leaves.first { $0.path == keys }?.sealed
+      let sealed: SealedValue = try secret.sealed(
+        as: type ?? currentType ?? .string,
+        for: file.binding(scope ?? former?.binding.scope ?? .value, at: keys), to: recipients,
+        settings: file.settings)
+      if confirmed.insert(file.path).inserted { try confirmReaders(of: file) }
+      return sealed
+    }
+    try await editor.run()
+  }
+
+  private func seal(at path: String) throws {
+    let folder = try SealingFolder(
+      GitRepository.opening(options.flags.repo, directory: options.flags.path ?? .root))
+    let recipients = try folder.publicKeys(for: folder.path(of: name))
+    guard
+      prints || name.split(separator: "/").last?.contains(".") == true
+        || FileManager.default.fileExists(atPath: name)
+    else {
+      throw CommandFailure(
+        .unknown,
+        "the first of two arguments must be a configuration file. For a key, pass only the key, and provide the value on standard input"
+      )
+    }
+    let target = prints ? nil : try folder.read(name, absence: .isEmpty)
     let keys =
       target?.keys(named: path)
       ?? path.split(separator: "/").map { ConfigPath.unescape(String($0)) ?? String($0) }
@@ -57,50 +126,21 @@ struct SecretSealCommand: ParsableCommand {
     }
     let former = target?.leaves.first { $0.path == keys }?.sealed
     let binding = folder.settings.binding(
-      scope ?? former?.binding.scope ?? .value, file: try folder.path(of: file), path: keys)
-    let type = type ?? former?.type ?? .string
-    let sealed = try SealedValue(
-      sealing: value(of: type, folder.settings), as: type, for: binding, to: recipients)
+      scope ?? former?.binding.scope ?? .value, file: try folder.path(of: name), path: keys)
+    let sealed: SealedValue = try EnteredSecret().sealed(
+      as: type ?? former?.type ?? .string, for: binding, to: recipients, settings: folder.settings)
     guard let target else { return print(sealed.text) }
-    if let tool: String = target.otherReader, target.secrets.isEmpty {
-      try Confirmation(
-        warning:
-          "\(tool) can't decrypt sealed values. While it reads this file, seal them in a layer that only 'compose' lists",
-        question: "Is configsync the only reader of this file"
-      ).ask()
-    }
+    try confirmReaders(of: target)
     try folder.write(target.setting(keys, to: sealed).bytes, to: target.path)
     print(printableLine("sealed for \(binding), to \(counted(recipients.count, "key"))"))
   }
 
-  private func value(of type: SecretType, _ settings: Settings) throws -> Plaintext {
-    let limit = settings.maximumValueBytes
-    var bytes: [UInt8] = []
-    if isatty(STDIN_FILENO) == 1 {
-      bytes = try HiddenPrompt.read("Value (one line, not shown): ")
-    } else {
-      while bytes.count <= limit, let more = try FileHandle.standardInput.read(upToCount: 64 << 10),
-        !more.isEmpty
-      {
-        bytes += more
-      }
-    }
-    guard bytes.count <= limit else {
-      throw CommandFailure(.no, "the value is larger than \(limit) bytes (limits.maxValueBytes)")
-    }
-    guard let text = String(validating: bytes.trimmingPrefix([0xef, 0xbb, 0xbf]), as: UTF8.self),
-      !bytes.contains(0)
-    else {
-      throw CommandFailure(.no, "the value is not valid UTF-8: encode it as base64")
-    }
-    let value = Plaintext(entered: text)
-    guard !value.exposed.isEmpty else {
-      throw CommandFailure(.no, "the value is empty: provide it on standard input")
-    }
-    guard type.content(of: value) != nil else {
-      throw CommandFailure(
-        .no, "the value is not a valid JSON \(type.rawValue): use '--type string' to seal any text")
-    }
-    return value
+  private func confirmReaders(of file: EditableFile) throws {
+    guard let tool: String = file.otherReader, file.secrets.isEmpty else { return }
+    try Confirmation(
+      warning:
+        "\(tool) can't decrypt sealed values. While it reads this file, seal them in a layer that only 'compose' lists",
+      question: "Is configsync the only reader of this file"
+    ).ask()
   }
 }

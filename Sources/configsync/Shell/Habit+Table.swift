@@ -20,7 +20,8 @@ extension Habit {
     commands("health", "cluster-health", use: "endpoint health"),
     commands("ls", "list", use: "get --prefix --keys-only PREFIX"),
     commands(
-      "rm", use: "del KEY", "only for a key that is not in Git; otherwise, remove it from its file"),
+      "rm", use: "unset KEY",
+      "to edit its file, or 'configsync del KEY' for a key that is not in Git"),
     flags("-w", "--write-out", use: "--output FORMAT"),
     flags("--rev", of: "watch", use: "--from-revision REVISION"),
     flags("--rev", of: "endpoint hashkv", use: "--revision REVISION"),
@@ -80,7 +81,7 @@ extension Habit {
     commands("rollout resume", use: "resume"),
     commands("reconcile", use: "sync"),
     commands(
-      "secret encrypt", "secret set", "secret add", "secret create", use: "secret seal FILE KEY"),
+      "secret encrypt", "secret set", "secret add", "secret create", use: "secret seal KEY"),
     commands("secret decrypt", "secret get", use: "secret open FILE"),
     flags("-o", "--output", of: "render", use: "--out FILE", "and --format"),
     flags("--dry-run", of: "apply", use: "plan", "to preview the changes"),

@@ -4,7 +4,8 @@ import ArgumentParser
 enum Help {
   private static let everyday: KeyValuePairs<String, [any ParsableCommand.Type]> = [
     "WRITE CONFIGURATION": [
-      InitCommand.self, SetCommand.self, ValidateCommand.self, BuildCommand.self, DiffCommand.self,
+      InitCommand.self, SetCommand.self, UnsetCommand.self, ValidateCommand.self, BuildCommand.self,
+      DiffCommand.self,
       SecretCommand.self,
     ],
     "APPLY COMMITS": [

@@ -24,7 +24,7 @@ until [ "\$(ls "$work" | grep -c arrived)" -ge 3 ]; do sleep 0.1; done
 END
 chmod +x "$work/origin.git/hooks/pre-receive"
 for name in a b c; do
-  background $name env -C "$work/tmp" GIT_AUTHOR_NAME=Author-$name "$program" set staging/api/$name 7 --push --wait -m "Why $name"
+  background $name env -C "$work/tmp" GIT_AUTHOR_NAME=Author-$name "$program" set staging/api/$name 7 --push --wait --reason "Why $name"
 done
 for name in a b c; do
   ends $name 0

@@ -19,7 +19,7 @@ commit
 says 1 '[schema.' configsync set staging/api/timeout 61
 says 1 'too many' configsync set staging/api/replicas 10
 says 1 "Did you mean '/staging/api/timeout'" configsync set staging/api/timout 1
-says 1 'secret seal production/api.yaml password' configsync set staging/api/timeout 1 production/api/password canary-new
+says 1 'secret seal /production/api/password' configsync set staging/api/timeout 1 production/api/password canary-new
 says 2 'two arguments' configsync set production/api/password=canary-new
 says 2 "put '--'" configsync set production/api/password -canary-new
 says 2 --push configsync set staging/api/timeout 1 --wait

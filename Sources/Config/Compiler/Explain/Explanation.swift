@@ -81,6 +81,8 @@ struct Explainer {
   let keySpace: KeySpace
   private let jsonnet: JsonnetStage
   let plan: CompositionPlan
+  /// Keeps the parsed layers of `compose`, which many keys share.
+  private let compiler: UnitCompiler
 
   init(tree: SourceTree, settings: Settings, keySpace: KeySpace) {
     self.tree = tree
@@ -88,6 +90,7 @@ struct Explainer {
     self.keySpace = keySpace
     jsonnet = JsonnetStage(tree, settings, CompileCache(), by: JsonnetDeadline())
     plan = CompositionPlan(settings, in: tree)
+    compiler = UnitCompiler(tree, settings, CompileCache(), by: JsonnetDeadline())
   }
 
   func explain(_ key: ConfigPath) -> Explanation {
@@ -115,7 +118,6 @@ struct Explainer {
   private func explain(
     _ key: ConfigPath, by document: ComposedDocument, in explanation: inout Explanation
   ) {
-    let compiler = UnitCompiler(tree, settings, CompileCache(), by: JsonnetDeadline())
     // The compilation has reported these.
     var known: [Diagnostic] = []
     for name in document.files.reversed() {

@@ -67,6 +67,19 @@ final class SchemaShelf {
     return schema
   }
 
+  /// Returns the file that a reference leads to; nil if there is none.
+  func path(of name: NamedSchema) -> ConfigPath? {
+    switch name.target {
+    case .file(let path): isThere(path) ? path : nil
+    case .uri(let uri): paths(identifiedBy: uri).first.map { ConfigPath(escaped: $0) }
+    case .nowhere: nil
+    }
+  }
+
+  func program(of name: NamedSchema) -> SchemaProgram? {
+    path(of: name).flatMap { schema(at: $0).program }
+  }
+
   func isThere(_ path: ConfigPath) -> Bool { tree.file(at: path.text) != nil }
 
   /// Returns the files whose `$id` is the URI. If there are several, the URI is ambiguous.

@@ -63,7 +63,7 @@ struct SecretReader {
         hint:
           JsonnetStage.isJsonnet(file)
           ? "seal it again with 'configsync secret seal FILE KEY --print'"
-          : "seal it again with 'configsync secret seal' or, if you have the private key, "
+          : "seal it again with 'configsync secret seal \(file) PATH' or, if you have the private key, "
             + "run 'configsync secret rebind \(file)'"
       ))
   }

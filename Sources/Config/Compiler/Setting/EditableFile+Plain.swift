@@ -2,7 +2,7 @@ import ConfigModel
 
 /// Edits of values that are no secrets.
 extension EditableFile {
-  private typealias Node = (path: [String], place: SourceSpan, value: ConfigValue)
+  typealias Node = (path: [String], place: SourceSpan, value: ConfigValue)
 
   /// Returns the path of the value that is defined at a span. If aliases repeat it, the names decide.
   func path(ofValueAt span: SourceSpan, named names: [String]) -> [String]? {
@@ -21,6 +21,16 @@ extension EditableFile {
 
   /// Returns the file with a value at a path. All other bytes stay.
   func setting(_ keys: [String], toPlain value: ConfigValue) throws(Problem) -> EditableFile {
+    guard let updated: EditableFile = updatingItems(at: keys, toward: value) else {
+      return try writing(value, at: keys)
+    }
+    return updated.value(at: keys)?.isEquivalent(to: value) == true
+      ? updated : try updated.writing(value, at: keys)
+  }
+
+  func value(at keys: [String]) -> ConfigValue? { keys.reduce(root) { $0?.child(named: $1) } }
+
+  private func writing(_ value: ConfigValue, at keys: [String]) throws(Problem) -> EditableFile {
     let all: [Node] = nodes
     let existing: Node? = all.first { $0.path == keys }
     let edits: [Edit]
@@ -73,7 +83,7 @@ extension EditableFile {
   }
 
   /// All values below the root, in the order of the file.
-  private var nodes: [Node] {
+  var nodes: [Node] {
     func nodes(in value: ConfigValue, at path: [String]) -> [Node] {
       let inner: [Node] =
         if case .sequence(let items) = value.content {
@@ -92,7 +102,7 @@ extension EditableFile {
   }
 
   /// Returns the scalars that lie neither on nor below some paths.
-  private func scalars(besides paths: [[String]]) -> [[String]: [UInt8]] {
+  func scalars(besides paths: [[String]]) -> [[String]: [UInt8]] {
     let others = values.filter { leaf in
       !paths.contains {
         format == .properties
@@ -140,7 +150,14 @@ extension EditableFile {
       let leaf: Leaf = leaves.first(where: { $0.path == parent.path })
     else {
       return spelling.spellings(of: value).flatMap { additions(of: $0, at: keys, apart: .never) }
-        .map { ($0.offset..<$0.offset, $0.text) }
+        .map { offset, addition in
+          // A file without a final line break stays so.
+          let isOpen: Bool = offset == text.bytes.count && offset > 0 && text.bytes.last != 0x0a
+          return (
+            offset..<offset,
+            isOpen && addition.hasSuffix("\n") ? String(addition.dropLast()) : addition
+          )
+        }
     }
     let rest = Array(keys.dropFirst(parent.path.count))
     let nested: ConfigValue = rest.reversed().reduce(value) {
@@ -168,5 +185,13 @@ extension EditableFile {
       let end: Int = inner.map({ range(of: $0).upperBound }).max(), end > whole.lowerBound
     else { return whole }
     return whole.lowerBound..<end
+  }
+}
+
+extension ConfigValue {
+  /// Returns a map's member, or a list's item by its index.
+  func child(named name: String) -> ConfigValue? {
+    guard case .sequence(let items) = content else { return self[name] }
+    return Int(name).flatMap { items.indices.contains($0) ? items[$0] : nil }
   }
 }

@@ -1,7 +1,6 @@
 package import ConfigModel
-import Jsonnet
 
-/// The edit of files that gives keys new values. Each candidate is compiled, so an edit that would change another key
+/// The edit of files that sets or unsets keys. Each candidate is compiled, so an edit that would change another key
 /// is never returned.
 package struct KeyEdit: Sendable {
   /// The definition of a key after the edit.
@@ -11,6 +10,9 @@ package struct KeyEdit: Sendable {
     package let overridden: SourceSpan?
   }
 
+  /// Returns the sealed value for a path in a file of a tree. The last argument is the type of the key's current secret.
+  package typealias Sealer = (EditableFile, [String], SourceTree, SecretType?) throws -> SealedValue
+
   package let before: Compilation
   package private(set) var tree: SourceTree
   /// The result of `compileValues`. The caller has to validate it against the history.
@@ -18,20 +20,22 @@ package struct KeyEdit: Sendable {
   /// The named keys, in order.
   package private(set) var keys: [ConfigPath] = []
   package private(set) var places: [ConfigPath: Place] = [:]
-  /// The edited and created files, sorted.
+  /// The named keys whose definitions were removed.
+  package private(set) var unsetKeys: [ConfigPath] = []
+  /// The edited, created and deleted files, sorted.
   package private(set) var files: [String] = []
   /// The consequences that the changed values don't show.
   package private(set) var warnings: [String] = []
+  let request: KeyRequest
+  let cache: CompileCache
   private let original: SourceTree
-  private let request: KeyRequest
-  private let cache: CompileCache
 
   /// If the files have errors afterwards, the edit is returned with them.
   ///
-  /// - Throws: `EditableFile.Problem` if no edit does what was asked.
-  package init(_ request: KeyRequest, in tree: SourceTree, cache: CompileCache) throws(EditableFile
-    .Problem)
-  {
+  /// - Throws: `EditableFile.Problem` if no edit does what was asked, or the sealer's error.
+  package init(
+    _ request: KeyRequest, in tree: SourceTree, cache: CompileCache, sealer: Sealer? = nil
+  ) throws {
     self.request = request
     self.cache = cache
     self.tree = tree
@@ -39,34 +43,31 @@ package struct KeyEdit: Sendable {
     before = compileValues(tree, cache: cache)
     after = before
     guard request.assignments.count <= KeyRequest.assignmentLimit else {
-      throw EditableFile.Problem("at most \(KeyRequest.assignmentLimit) keys can be set at once")
+      throw EditableFile.Problem(
+        "at most \(KeyRequest.assignmentLimit) keys can be changed at once")
     }
     var targets: [KeyTarget] = []
     for assignment in request.assignments {
       guard let explainer: Explainer = explainer(of: self.tree, after) else { return }
       do {
-        let target = try KeyTarget(assignment, in: request, explainer: explainer)
-        guard !keys.contains(where: target.key.overlaps) else {
-          throw EditableFile.Problem("'\(target.key)' is named twice")
+        let key: ConfigPath = try KeyTarget.path(of: assignment.key, under: explainer.settings)
+        guard !keys.contains(where: key.overlaps) else {
+          throw EditableFile.Problem("'\(key)' is named twice")
         }
-        keys.append(target.key)
-        targets.append(target)
-        guard !target.isSatisfied else { continue }
-        try apply(target, explainer: explainer)
-        if target.definition?.value?.hasReference == true, !target.value.hasReference {
-          warnings.append(
-            "'\(target.key)' gets a fixed value, and no longer follows the keys that it refers to")
-        }
+        keys.append(key)
+        targets += try carryOut(assignment, at: key, explainer: explainer, sealer: sealer)
       } catch {
         // An error in the files may be what hides the key.
         if after.keySpace == nil { return }
-        throw error as? EditableFile.Problem ?? EditableFile.Problem("\(error)")
+        throw error
       }
     }
     guard after.keySpace != nil, let explainer: Explainer = explainer(of: self.tree, after) else {
       return
     }
     try check(targets, explainer: explainer)
+    try checkOtherKeys(explainer: explainer)
+    try checkDeletions()
     for key in keys {
       let steps: [Explanation.Step] = explainer.explain(key).steps
       places[key] = steps.first.map {
@@ -85,135 +86,104 @@ package struct KeyEdit: Sendable {
     (after.keySpace ?? .empty).changedFields(since: before.knownKeys ?? .empty)
   }
 
+  /// Returns the edited lists whose items differ from those that the author has seen. Replacing one would undo that change.
+  ///
+  /// - Parameter seen: the versions of the files that the author may have read. It is only called for a list.
+  package func unseenLists(given seen: () throws -> [SourceTree]) rethrows -> [ConfigPath] {
+    let changed: [ConfigPath] = changedFields
+    let lists: [(key: ConfigPath, value: ConfigValue)] = zip(keys, request.assignments).compactMap {
+      key, assignment in
+      guard case .text = assignment.value, changed.contains(where: key.overlaps),
+        let value: ConfigValue = before.keySpace?.value(at: key), case .sequence = value.content
+      else { return nil }
+      return (key, value)
+    }
+    guard !lists.isEmpty else { return [] }
+    let versions: [KeySpace] = try seen().compactMap { compileValues($0, cache: cache).keySpace }
+    return lists.filter { key, value in
+      !versions.isEmpty && !versions.contains { $0.value(at: key)?.hasContent(of: value) == true }
+    }.map(\.key)
+  }
+
   /// Returns the warnings that `validate` has for the edited files, and not for the original ones.
-  package func addedWarnings() -> [Diagnostic] {
+  package func addedWarnings(given message: EditMessage) -> [Diagnostic] {
     guard !files.isEmpty else { return [] }
-    let all: [Diagnostic] =
-      StandingWarnings.warnings(in: tree, after: original, cache: cache)
-      + ChangeReview.warnings(from: original, to: tree, compiledAs: after, cache: cache)
+    var all: [Diagnostic] = StandingWarnings.warnings(in: tree, after: original, cache: cache)
+    if !message.allowsPrune {
+      all += ChangeReview.warnings(from: original, to: tree, compiledAs: after, cache: cache)
+    }
     return all.isEmpty
       ? [] : StandingWarnings(in: [original], cache: cache).added(among: all, in: tree)
   }
 
-  /// Returns the commit message. It has no values, since people who may not read the keys can see it.
-  package func message(reason: String?) -> String {
-    let changed: [String] = diff.changes.map { oneLine($0.key.text) }
-    let named: [String] = keys.map { oneLine($0.text) }
-    let others: [String] = changed.filter { key in
-      !keys.contains { $0.overlaps(ConfigPath(key: key)) }
-    }
-    let subject: String =
-      "Set " + shortList(of: request.scope == .shared ? named + others : named, limit: 2)
-    let list: String? =
-      changed == Array(named.prefix(1))
-      ? nil
-      : (["Changed keys:"] + changed.prefix(Self.listedKeys).map { "- " + $0 }
-        + (changed.count > Self.listedKeys ? ["- …"] : [])).joined(separator: "\n")
-    let paragraphs: [String?] =
-      [subject, reason.map { "Reason: " + oneLine($0, bytes: CommitFacts.bodyBytes) }, list]
-      + warnings.map { "Warning: " + oneLine($0) }
-    return paragraphs.compactMap(\.self).joined(separator: "\n\n") + "\n"
-  }
-
-  /// Bytes that are equal for two edits exactly if they give the same keys the same values.
-  package var purpose: [UInt8] {
-    changedFields.flatMap { key in
-      Array(key.text.utf8) + [0]
-        + (after.keySpace?.value(at: key)?.canonicalJSON(nulls: .kept) ?? []) + [0]
-    }
-  }
-
-  private static let listedKeys: Int = 100
-
-  private func explainer(of tree: SourceTree, _ compilation: Compilation) -> Explainer? {
+  func explainer(of tree: SourceTree, _ compilation: Compilation) -> Explainer? {
     compilation.knownKeys.map {
       Explainer(tree: tree, settings: compilation.settings, keySpace: $0)
     }
   }
 
-  /// Takes the first slot that gives the key its value, or else the first that leaves errors to report.
-  private mutating func apply(_ target: KeyTarget, explainer: Explainer) throws(EditableFile
-    .Problem)
-  {
-    var invalid: (tree: SourceTree, compilation: Compilation, file: String)?
-    var problem: EditableFile.Problem?
-    for slot in SlotSearch(explainer: explainer).slots(
-      for: target.key, definedIn: target.definition?.span.file, scope: request.scope)
-    {
-      do throws(EditableFile.Problem) {
-        let bytes: [UInt8] = try content(of: slot, setting: target)
-        let edited: SourceTree = tree.applying([
-          (slot.file, SourceTree.File(path: slot.file, byteCount: bytes.count) { bytes })
-        ])
-        let result: Compilation = compileValues(edited, cache: cache)
-        if self.explainer(of: edited, result).map(target.isReached) == true {
-          return take(edited, result, file: slot.file)
-        }
-        guard result.keySpace == nil else {
-          throw EditableFile.Problem(
-            "an edit of \(slot.file) would not give '\(target.key)' that value and type"
-              + (target.definition.map { ". It is defined at \($0.span.fileAndLine)" } ?? ""))
-        }
-        invalid = invalid ?? (edited, result, slot.file)
-      } catch {
-        problem = problem ?? error
+  /// Returns the plain value that the key must still have after all assignments, if there is one.
+  private mutating func carryOut(
+    _ assignment: KeyRequest.Assignment, at key: ConfigPath, explainer: Explainer, sealer: Sealer?
+  ) throws -> [KeyTarget] {
+    switch assignment.value {
+    case .unset:
+      let removal = try KeyRemoval(of: key, in: request, explainer: explainer)
+      for span in removal.definitions { take(try removing(key, at: span)) }
+      if !removal.definitions.isEmpty { unsetKeys.append(key) }
+      warnings += [removal.note].compactMap(\.self)
+      return []
+    case .secret:
+      guard let sealer else { throw EditableFile.Problem("secrets can only be sealed in a clone") }
+      try take(sealing(key, by: sealer, explainer: explainer))
+      return []
+    case .text, .copy:
+      let target = try KeyTarget(assignment, in: request, explainer: explainer)
+      guard !target.isSatisfied else { return [target] }
+      try take(setting(target, explainer: explainer))
+      if target.definition?.value?.hasReference == true, !target.value.hasReference {
+        warnings.append(
+          "'\(key)' gets a fixed value, and no longer follows the keys that it refers to")
       }
+      return [target]
     }
-    guard let invalid else {
-      throw problem ?? EditableFile.Problem("no file can define '\(target.key)'")
-    }
-    take(invalid.tree, invalid.compilation, file: invalid.file)
   }
 
-  private mutating func take(_ edited: SourceTree, _ result: Compilation, file: String) {
-    tree = edited
-    after = result
-    files = Set(files + [file]).sorted()
+  private mutating func take(_ step: FileChange?) {
+    guard let step else { return }
+    tree = step.tree
+    after = step.compilation
+    files = Set(files + [step.file]).sorted()
   }
 
-  private func content(of slot: KeySlot, setting target: KeyTarget) throws(EditableFile.Problem)
-    -> [UInt8]
-  {
-    let span: SourceSpan? =
-      target.definition?.span.file == slot.file ? target.definition?.span : nil
-    let place: String = (span ?? SourceSpan(file: slot.file)).fileAndLine
-    guard !JsonnetStage.isJsonnet(slot.file) else {
-      throw EditableFile.Problem(
-        "'\(target.key)' comes from the Jsonnet program \(place). Edit that file")
+  private func checkDeletions() throws(EditableFile.Problem) {
+    guard !request.allowsDeletion, !unsetKeys.isEmpty else { return }
+    let setKeys: [ConfigPath] = keys.filter { !unsetKeys.contains($0) }
+    let deleted: [ConfigPath] = changedFields.filter {
+      after.keySpace?.value(at: $0) == nil && !setKeys.contains(where: $0.overlaps)
     }
-    guard tree.file(at: slot.file)?.kind != .symlink else {
-      throw EditableFile.Problem(
-        "\(slot.file) is a symbolic link, which other documents may share. Edit the file that it leads to"
-      )
-    }
-    var errors: [Diagnostic] = []
-    let original: [UInt8] = tree.file(at: slot.file).flatMap { FileParser.load($0, &errors) } ?? []
-    if let error: Diagnostic = errors.first {
-      throw EditableFile.Problem("\(place): \(error.message)")
-    }
-    let file = try EditableFile(slot.file, bytes: original, settings: after.settings)
-    guard !file.isOfSOPS else {
-      throw EditableFile.Problem(
-        "'\(target.key)' belongs in the SOPS file \(place). Change it with 'sops edit \(slot.file)'"
-      )
-    }
-    let path: [String] =
-      span.flatMap { file.path(ofValueAt: $0, named: slot.names) } ?? file.path(adding: slot.names)
-    return try file.setting(path, toPlain: target.value).bytes(encodedLike: original)
+    guard !deleted.isEmpty else { return }
+    throw EditableFile.Problem(
+      "\(shortList(of: deleted.map(\.text))) would inherit no value. To delete \(deleted.count == 1 ? "the key" : "these keys"), pass --delete"
+    )
   }
 
-  /// Refuses an edit that loses a value or a secret, or that changes a key which does not refer to a named one.
+  /// Refuses an edit that loses a value or a secret.
   private func check(_ targets: [KeyTarget], explainer: Explainer) throws(EditableFile.Problem) {
     for target in targets {
       let result: ConfigValue? = explainer.keySpace.value(at: target.key)
       if target.current?.hasSecret == true, result?.hasSecret != true {
-        throw KeyTarget.secrecy(of: target.key, definedBy: target.definition, explainer: explainer)
+        throw KeyTarget.secrecy(of: target.key, definedBy: target.definition)
       }
       guard target.isReached(in: explainer) || target.isSatisfied && targets.count == 1 else {
         throw EditableFile.Problem(
           "the other edits would change '\(target.key)' again. Set the keys one at a time")
       }
     }
+  }
+
+  /// Refuses an edit that changes a key which does not refer to a named one.
+  private func checkOtherKeys(explainer: Explainer) throws(EditableFile.Problem) {
     guard request.scope == .document, let old: KeySpace = before.knownKeys else { return }
     // The keys of a file with errors were unknown, and don't count as changed.
     var others: [(key: ConfigPath, links: [ConfigPath])] = explainer.keySpace.changedFields(
@@ -231,9 +201,14 @@ package struct KeyEdit: Sendable {
       others.removeSubrange(start...)
     }
     guard !others.isEmpty else { return }
+    let names: [String] = others.map(\.key.text).sorted()
+    // For the named key, `--shared` would remove the default below its value instead.
+    let hasLayers: Bool = unsetKeys.contains {
+      !SlotSearch(explainer: explainer).inheritedSlots(for: $0).isEmpty
+    }
     throw EditableFile.Problem(
-      "editing \(shortList(of: files)) would also change \(shortList(of: others.map(\.key.text).sorted())). To accept that, pass --shared"
-    )
+      "editing \(shortList(of: files)) would also change \(shortList(of: names)). To accept that, "
+        + (hasLayers ? "unset '\(names[0])' with --shared" : "pass --shared"))
   }
 }
 

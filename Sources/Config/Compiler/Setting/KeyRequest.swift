@@ -1,10 +1,14 @@
-/// A request to give keys new values, as a person has typed it.
+/// A request to set or unset keys, as a person has typed it.
 package struct KeyRequest: Hashable, Sendable {
   package enum Value: Hashable, Sendable {
     /// The text is read as the key's current type, or as YAML for a new key.
     case text(String)
     /// The definition of another key is copied as it is written.
     case copy(from: String)
+    /// The value comes from the edit's `Sealer`.
+    case secret
+    /// The definition is removed, so that the key inherits its value or is deleted.
+    case unset
   }
 
   package struct Assignment: Hashable, Sendable {
@@ -21,7 +25,8 @@ package struct KeyRequest: Hashable, Sendable {
   package enum Scope: Hashable, Sendable {
     /// The edit goes to the document's own layer, and must change no key that does not refer to a named one.
     case document
-    /// The edit goes to the layer that defines the key, and so affects all keys that inherit from it.
+    /// The edit goes to the layer that defines the key, and so affects all keys that inherit from it. With
+    /// `unset`, and for a new default, that is an inherited layer.
     case shared
   }
 
@@ -31,8 +36,21 @@ package struct KeyRequest: Hashable, Sendable {
   package var assignments: [Assignment]
   package var scope: Scope = .document
   package var allowsNewKeys: Bool = false
+  /// False if a shared edit adds a default only for a key that no layer defines, and not for one with its own value.
+  package var sharesOwnValues: Bool = true
+  /// False if unsetting must leave every key with a value.
+  package var allowsDeletion: Bool = false
+  /// True if the request may have been carried out already, so that a missing key to unset is no typo.
+  package var isRepeated: Bool = false
   /// False if a typed value must not refer to other keys, whose values its errors and its preview would show.
   package var allowsReferences: Bool = true
+
+  /// The first word of the commit's title.
+  var verb: String {
+    if assignments.allSatisfy({ $0.value == .secret }) { return "Seal" }
+    let count: Int = assignments.count { $0.value == .unset }
+    return count == 0 ? "Set" : count == assignments.count ? "Unset" : "Change"
+  }
 
   package init(assignments: [Assignment]) { self.assignments = assignments }
 }

@@ -19,13 +19,59 @@ struct SlotSearch {
   /// Returns the slots in the order in which to try them.
   ///
   /// - Parameter definition: the file that defines the key; nil if none does.
-  func slots(for key: ConfigPath, definedIn definition: String?, scope: KeyRequest.Scope)
+  /// - Throws: `EditableFile.Problem` if a new default fits no inherited file, or several.
+  func slots(for key: ConfigPath, definedIn definition: String?, request: KeyRequest)
+    throws(EditableFile.Problem) -> [KeySlot]
+  {
+    guard addsDefault(for: key, request: request) else {
+      return slots(for: key, definedIn: definition, scope: request.scope)
+    }
+    let all: [KeySlot] = inheritedSlots(for: key)
+    let nearest: [KeySlot] = all.filter { $0.names.count == all.map(\.names.count).min() }
+    guard nearest.count == 1 else {
+      throw EditableFile.Problem(
+        nearest.isEmpty
+          ? "no inherited file can hold a default for '\(key)'. Create one, or omit --shared"
+          : "the default for '\(key)' fits \(shortList(of: nearest.map(\.file))). Add it to one of these files"
+      )
+    }
+    return nearest
+  }
+
+  /// Returns true if a request is for a default that no inherited file has yet.
+  func addsDefault(for key: ConfigPath, request: KeyRequest) -> Bool {
+    guard request.scope == .shared else { return false }
+    let steps: [Explanation.Step] = explainer.explain(key).steps
+    let files: [String] = inheritedSlots(for: key).map(\.file)
+    return (steps.isEmpty || request.allowsNewKeys && request.sharesOwnValues)
+      && (settings.layers(of: key)?.layers.isEmpty == false || !files.isEmpty)
+      && !steps.contains { files.contains($0.span.file) }
+  }
+
+  /// Returns the places in the existing files that a key's document inherits, from the highest layer down.
+  func inheritedSlots(for key: ConfigPath) -> [KeySlot] {
+    if let document: ComposedDocument = document(of: key) {
+      let names: [String] = key.names(below: document.path(under: settings.prefix))
+      return layers(of: document).filter { !$0.isOwn && document.files.contains($0.name) }.map {
+        KeySlot(file: settings.path(ofName: $0.name), names: names)
+      }
+    }
+    let namespace: String? = settings.layers(of: key)?.namespace
+    return DefiningFile.all(for: key, in: tree, settings: settings).filter {
+      $0.directory != namespace
+    }.map { KeySlot(file: $0.published.file.path, names: key.names(below: $0.key)) }
+  }
+
+  private func document(of key: ConfigPath) -> ComposedDocument? {
+    explainer.plan.documents.filter { key.isInside($0.path(under: settings.prefix)) }.max {
+      $0.name.count < $1.name.count
+    }
+  }
+
+  private func slots(for key: ConfigPath, definedIn definition: String?, scope: KeyRequest.Scope)
     -> [KeySlot]
   {
-    let documents: [ComposedDocument] = explainer.plan.documents.filter {
-      key.isInside($0.path(under: settings.prefix))
-    }
-    if let document: ComposedDocument = documents.max(by: { $0.name.count < $1.name.count }) {
+    if let document: ComposedDocument = document(of: key) {
       let names: [String] = key.names(below: document.path(under: settings.prefix))
       let files: [String] =
         scope == .shared && definition != nil
@@ -51,11 +97,10 @@ struct SlotSearch {
     return slots.isEmpty ? [newFile(for: key)] : slots
   }
 
-  /// Returns the layers that no other document uses: the existing ones from the highest down, and then the missing
-  /// ones. The highest layer comes last if it is shared.
-  private func ownLayers(of document: ComposedDocument, definition: String?) -> [String] {
+  /// Returns the layers of a document from the highest down, including the missing ones.
+  private func layers(of document: ComposedDocument) -> [(name: String, isOwn: Bool)] {
     let composition: Composition = settings.compositions[document.entry]
-    let layers: [(name: String, isOwn: Bool)] = composition.layers.reversed().compactMap { layer in
+    return composition.layers.reversed().compactMap { layer in
       layer.template.path(with: document.row.values).map { name in
         (
           name,
@@ -64,6 +109,12 @@ struct SlotSearch {
         )
       }
     }
+  }
+
+  /// Returns the layers that no other document uses: the existing ones from the highest down, and then the missing
+  /// ones. The highest layer comes last if it is shared.
+  private func ownLayers(of document: ComposedDocument, definition: String?) -> [String] {
+    let layers: [(name: String, isOwn: Bool)] = layers(of: document)
     let own: [String] = layers.filter(\.isOwn).map { settings.path(ofName: $0.name) }
     let existing: [String] = own.filter { tree.file(at: $0) != nil }
     let missing: [String] = own.filter { tree.file(at: $0) == nil }

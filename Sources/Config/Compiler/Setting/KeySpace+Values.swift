@@ -89,8 +89,15 @@ extension ConfigValue {
       && secrets.map(\.secret.written).sorted() == other.secrets.map(\.secret.written).sorted()
   }
 
-  /// Returns true if both have the same content, or are the same number. Helm reads `1.0` as `1`.
+  /// Returns true if both have the same content, apart from the spelling of numbers. Helm reads `1.0` as `1`.
   func isEquivalent(to other: ConfigValue) -> Bool {
+    if case .sequence(let own) = content, case .sequence(let items) = other.content {
+      return own.elementsEqual(items) { $0.isEquivalent(to: $1) }
+    }
+    if isMap, other.isMap {
+      return members.count == other.members.count
+        && members.allSatisfy { other[$0.key].map($0.value.isEquivalent) == true }
+    }
     guard case .number(let own) = content, case .number(let digits) = other.content,
       max(own.count, digits.count) <= Double.significandBitCount * 3 / 10
     else { return hasContent(of: other) }

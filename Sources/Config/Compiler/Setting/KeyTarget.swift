@@ -11,6 +11,7 @@ struct KeyTarget {
   let current: ConfigValue?
   /// The highest layer's definition of the key, or the null that removes it.
   let definition: Explanation.Step?
+  private let addsDefault: Bool
 
   /// - Throws: `Problem` if the key or the value is not accepted. It never quotes the value.
   init(_ assignment: KeyRequest.Assignment, in request: KeyRequest, explainer: Explainer)
@@ -18,18 +19,20 @@ struct KeyTarget {
   {
     key = try Self.path(of: assignment.key, under: explainer.settings)
     current = explainer.keySpace.value(at: key)
-    definition = explainer.explain(key).steps.first.flatMap {
-      $0.value == nil && $0.verdict == .removes ? nil : $0
-    }
+    definition = explainer.definition(of: key)
+    addsDefault = SlotSearch(explainer: explainer).addsDefault(for: key, request: request)
     if let current {
-      try Self.check(key, with: current, definedBy: definition, explainer: explainer)
+      try Self.check(key, with: current, definedBy: definition)
     }
     switch assignment.value {
     case .text(let text):
       guard current != nil || request.allowsNewKeys else {
         throw Self.absence(of: key, advice: "To add it, pass --new", explainer: explainer)
       }
-      value = try Self.value(of: text, like: current, at: key)
+      let typed: ConfigValue = try Self.value(of: text, like: current, at: key)
+      try Self.checkItems(of: typed, like: current, at: key)
+      let isTOML: Bool = definition.flatMap { FileParser.format(of: $0.span.file) } == .toml
+      value = isTOML ? typed.keepingFloats(of: definition?.value) : typed
       guard request.allowsReferences || !value.hasReference else {
         throw Problem("references can only be written in a clone")
       }
@@ -40,18 +43,59 @@ struct KeyTarget {
           of: source, advice: "'configsync build' lists the keys", explainer: explainer)
       }
       let step: Explanation.Step? = explainer.explain(source).steps.first
-      try Self.check(source, with: published, definedBy: step, explainer: explainer)
+      try Self.check(source, with: published, definedBy: step)
       value = step?.value ?? published
       guard !value.hasSecret else {
         throw Problem("'\(source)' is a secret, which can't be copied")
       }
       try checkCopy(of: published, at: source, in: request, explainer: explainer)
+    case .secret, .unset: preconditionFailure("a target is a plain value")
     }
-    if current == nil, let holder: ConfigPath = explainer.keySpace.holder(of: key),
+    if current == nil { try Self.checkRoom(for: key, explainer: explainer) }
+    if addsDefault, let definition, current?.isEquivalent(to: value.unescaped) != true {
+      throw Problem(
+        "'\(key)' has another value of its own (\(definition.span.fileAndLine)), which would hide the default. Name the key in an environment that lacks it, or omit --shared"
+      )
+    }
+  }
+
+  /// Refuses a new key that would replace the value above it, or start an environment that inherits nothing.
+  static func checkRoom(for key: ConfigPath, explainer: Explainer) throws(Problem) {
+    let settings: Settings = explainer.settings
+    let names: [String] = key.names(below: settings.prefix)
+    func exists(_ names: [String]) -> Bool {
+      explainer.keySpace.value(at: names.reduce(settings.prefix) { $0.appending($1) }) != nil
+    }
+    let namespaces: [String] = settings.layers.map(\.namespace)
+    if names.count > 2, !namespaces.isEmpty, !namespaces.contains(names[0]), !exists([names[0]]),
+      namespaces.contains(where: { exists([$0, names[1]]) })
+    {
+      throw Problem(
+        "'\(names[0])' is not among the namespaces under 'layers': \(shortList(of: namespaces)). To add it, list it there. To add a default, name one of these, and pass --shared"
+      )
+    }
+    if let holder: ConfigPath = explainer.keySpace.holder(of: key),
       let outer: ConfigValue = explainer.keySpace.value(at: holder), !outer.isMap, !outer.isNull
     {
       throw Problem("'\(holder)' is a single value, so no key can be below it. Set it as a whole")
     }
+  }
+
+  /// A list of strings stays one, so that `1.10` without its quotes doesn't become a number.
+  private static func checkItems(
+    of list: ConfigValue, like current: ConfigValue?, at key: ConfigPath
+  )
+    throws(Problem)
+  {
+    func isString(_ item: ConfigValue) -> Bool {
+      if case .string = item.content { true } else { false }
+    }
+    guard case .sequence(let old)? = current?.content, case .sequence(let new) = list.content,
+      !old.isEmpty, old.allSatisfy(isString), !new.allSatisfy(isString)
+    else { return }
+    throw Problem(
+      "'\(key)' is a list of strings, so put each item in quotes. To change the type, edit the file"
+    )
   }
 
   /// A copy keeps the key's type. It adds only folders that the source has too, so that a typo adds none.
@@ -81,7 +125,8 @@ struct KeyTarget {
 
   /// True if the key has this value already.
   var isSatisfied: Bool {
-    value.hasReference
+    guard !addsDefault else { return false }
+    return value.hasReference
       ? definition?.value?.hasContent(of: value) == true
       : current?.isEquivalent(to: value.unescaped) == true
   }
@@ -97,8 +142,7 @@ struct KeyTarget {
       || current == nil && found.published(as: .text) == value.published(as: .text)
   }
 
-  private static func path(of text: String, under settings: Settings) throws(Problem) -> ConfigPath
-  {
+  static func path(of text: String, under settings: Settings) throws(Problem) -> ConfigPath {
     let key = ConfigPath(
       key: text.hasPrefix("/") || settings.prefix == .bareRoot ? text : "/" + text)
     guard key.isInside(settings.prefix) else {
@@ -112,25 +156,30 @@ struct KeyTarget {
     return key
   }
 
-  /// Refuses a secret, a raw file and a prefix.
-  private static func check(
-    _ key: ConfigPath, with value: ConfigValue, definedBy step: Explanation.Step?,
-    explainer: Explainer
+  /// Refuses a raw file and a prefix.
+  static func checkIsSingle(
+    _ key: ConfigPath, with value: ConfigValue, definedBy step: Explanation.Step?
   ) throws(Problem) {
     if let first: ConfigValue.Member = value.members.first {
       throw Problem(
         "'\(key)' has keys below it. Name each of them, such as '\(key.appending(first.key))'")
     }
-    guard let step, step.verdict == .wins else { return }
-    guard let written: ConfigValue = step.value else {
+    if let step, step.verdict == .wins, step.value == nil {
       throw Problem("'\(key)' is the raw file \(step.span.fileAndLine). Edit that file")
     }
-    if written.hasSecret { throw secrecy(of: key, definedBy: step, explainer: explainer) }
   }
 
-  static func secrecy(of key: ConfigPath, definedBy step: Explanation.Step?, explainer: Explainer)
-    -> Problem
-  {
+  /// Refuses a secret, too.
+  private static func check(
+    _ key: ConfigPath, with value: ConfigValue, definedBy step: Explanation.Step?
+  ) throws(Problem) {
+    try checkIsSingle(key, with: value, definedBy: step)
+    if step?.verdict == .wins, step?.value?.hasSecret == true {
+      throw secrecy(of: key, definedBy: step)
+    }
+  }
+
+  static func secrecy(of key: ConfigPath, definedBy step: Explanation.Step?) -> Problem {
     if let step, step.value?.hasSecret == false, step.value?.hasReference == true {
       return Problem("'\(key)' refers to a secret (\(step.span.fileAndLine)). Edit that file")
     }
@@ -138,15 +187,10 @@ struct KeyTarget {
     if case .sops? = step?.value?.secrets.first?.secret {
       return Problem(start + ". Change it with 'sops edit \(step?.span.file ?? "")'")
     }
-    let slot: KeySlot? = SlotSearch(explainer: explainer).slots(
-      for: key, definedIn: step?.span.file, scope: .document
-    ).first
-    let name: String = slot?.names.map(ConfigPath.escape).joined(separator: "/") ?? "KEY"
-    return Problem(
-      start + ". Change it with 'configsync secret seal \(slot?.file ?? "FILE") \(name)'")
+    return Problem(start + ". Change it with 'configsync secret seal \(key)'")
   }
 
-  private static func absence(of key: ConfigPath, advice: String, explainer: Explainer) -> Problem {
+  static func absence(of key: ConfigPath, advice: String, explainer: Explainer) -> Problem {
     let keys: [String] = explainer.keySpace.items.map(\.key.text)
     let dotted = ConfigPath(key: key.text.replacing(".", with: "/"))
     let near: String? =
@@ -177,6 +221,7 @@ struct KeyTarget {
       throw Problem("'\(key)' is a number, and keeps its type. To change the type, edit the file")
     case (.boolean, _): throw Problem("'\(key)' is a Boolean, so its value is true or false")
     case (.sequence, _):
+      if text.hasPrefix("["), let list: ConfigValue = try? yaml(text, at: key) { return list }
       throw Problem("'\(key)' is a list. Give the whole list as JSON, such as '[\"a\", \"b\"]'")
     case (.map, _):
       throw Problem("'\(key)' is an empty map. Give it as JSON, or add a key below it with --new")
@@ -207,4 +252,32 @@ struct KeyTarget {
 
 extension SourceSpan {
   package var fileAndLine: String { "\(file):\(start.line)" }
+}
+
+extension Explainer {
+  /// Returns the highest layer's definition of a key, or the null that removes it.
+  func definition(of key: ConfigPath) -> Explanation.Step? {
+    explain(key).steps.first.flatMap { $0.value == nil && $0.verdict == .removes ? nil : $0 }
+  }
+}
+
+extension ConfigValue {
+  private var isFloat: Bool? {
+    if case .number(let digits) = content { digits.contains { ".eE".contains($0) } } else { nil }
+  }
+
+  /// Returns the value with a decimal point in each whole number that replaces a float. TOML tells the two apart.
+  fileprivate func keepingFloats(of old: ConfigValue?) -> ConfigValue {
+    if case .number(let digits) = content, isFloat == false, old?.isFloat == true {
+      return ConfigValue(.number(digits + ".0"), at: span)
+    }
+    guard case .sequence(let items)? = old?.content else {
+      return mappingChildren { $1.keepingFloats(of: old?[$0]) }
+    }
+    // Items may have moved, so a list with both kinds says nothing about one of them.
+    guard !items.contains(where: { $0.isFloat == false }) else { return self }
+    return mappingChildren { name, item in
+      item.keepingFloats(of: items.dropFirst(Int(name) ?? 0).first ?? items.last)
+    }
+  }
 }

@@ -32,7 +32,12 @@ struct ListLayout {
     guard start >= 0, zip(bounds, ends).allSatisfy({ $0 < $1 }),
       isBlock || ends[ends.count - 1] < range.upperBound
     else {
-      return [(range, "[" + texts.joined(separator: ", ") + "]")]
+      let kept: [String] = zip(wanted, texts).map { item, new in
+        items.firstIndex(where: item.isEquivalent).map { text(ranges[$0]) } ?? new
+      }
+      return (isBlock ? [texts] : [kept, texts]).map {
+        (range, "[" + $0.joined(separator: ", ") + "]")
+      }
     }
     let whole: Range<Int> = start..<ends[ends.count - 1]
     let first: Int = isBlock ? range.lowerBound : ranges[0].lowerBound
@@ -46,16 +51,28 @@ struct ListLayout {
     let parts: [String] = wanted.enumerated().map { position, item in
       let comma: String = isBlock || position == wanted.count - 1 && !hasFinalComma ? "" : ","
       guard
-        let index: Int = unused.firstIndex(where: { items[$0].hasContent(of: item) }).map({
+        let index: Int = unused.firstIndex(where: { items[$0].isEquivalent(to: item) }).map({
           unused.remove(at: $0)
         })
       else {
-        return "\n" + indent + (isBlock ? "- " : "") + texts[position] + comma
+        let added: String = blockMap(item, indent: indent) ?? texts[position]
+        return "\n" + indent + (isBlock ? "- " : "") + added + comma
       }
       let end: Int = ranges[index].upperBound
       return text(bounds[index]..<end) + comma + text(end..<ends[index]).trimmingPrefix(",")
     }
     return [(whole, parts.joined())]
+  }
+
+  /// Returns a map with a line for each member; nil unless the list's first item is written so.
+  private func blockMap(_ item: ConfigValue, indent: String) -> String? {
+    guard isBlock, items[0].isMap, bytes[file.range(of: items[0])].first != UInt8(ascii: "{"),
+      !item.members.isEmpty
+    else { return nil }
+    return item.members.map {
+      (file.lines(for: [$0.key], of: [$0.key], indent: "") ?? "")
+        + ValueSpelling(format: file.format).spellings(of: $0.value)[0]
+    }.joined(separator: "\n" + indent + "  ")
   }
 
   /// Returns some bytes with line feeds, which the caller turns into the file's line endings.

@@ -66,17 +66,7 @@ package struct SealingFolder {
 
   /// Returns the keys in a public key file. A missing file is an error: no other stands in for it.
   package func publicKeys(in keyFile: String = KeyFile.publicName) throws -> [PublicSealingKey] {
-    guard hasKeyFile(keyFile) else {
-      let hint = "create it with '\(SealMismatch.command("keygen", for: keyFile))'"
-      throw OperationError(
-        .unknown,
-        keyFile == KeyFile.publicName
-          ? "the repository has no \(keyFile): \(hint). "
-            + (settings.namedKeyFiles.isEmpty
-              ? "For a source in a subdirectory, pass --path instead"
-              : "It is used for files that no rule with 'sealTo' matches")
-          : "the repository has no \(keyFile), which 'sealTo' names in configsync.yaml: \(hint)")
-    }
+    guard hasKeyFile(keyFile) else { throw settings.absence(ofKeyFile: keyFile) }
     let text: String = try PrivateFile.read(top.appendingPathComponent(keyFile).path)
     return try KeyFile.publicKeys(in: text, named: keyFile)
   }
@@ -137,6 +127,27 @@ package struct SealingFolder {
         let data = Data(try file.bytes())
         return data.range(of: Data(mark.utf8)) != nil ? (file.path, [UInt8](data)) : nil
       }
+  }
+}
+
+extension Settings {
+  /// Returns the keys to which the values in a file of a tree are sealed.
+  package func publicKeys(for path: String, in tree: SourceTree) throws -> [PublicSealingKey] {
+    let name: String = keyFile(for: path)
+    guard let file: SourceTree.File = tree.file(at: name) else { throw absence(ofKeyFile: name) }
+    return try KeyFile.publicKeys(in: String(decoding: file.bytes(), as: UTF8.self), named: name)
+  }
+
+  fileprivate func absence(ofKeyFile keyFile: String) -> OperationError {
+    let hint: String = "create it with '\(SealMismatch.command("keygen", for: keyFile))'"
+    return OperationError(
+      .unknown,
+      keyFile == KeyFile.publicName
+        ? "the repository has no \(keyFile): \(hint). "
+          + (namedKeyFiles.isEmpty
+            ? "For a source in a subdirectory, pass --path instead"
+            : "It is used for files that no rule with 'sealTo' matches")
+        : "the repository has no \(keyFile), which 'sealTo' names in configsync.yaml: \(hint)")
   }
 }
 

@@ -14,6 +14,7 @@ extension GitRepository {
         operation: "edit the files", reason: "the repository is bare; pass --push")
     }
     var staged: [StagedFile] = []
+    var deleted: [String] = []
     for path in paths {
       func refusal(_ reason: String) -> GitError {
         .failed(operation: "edit '\(directory.prefix + path)'", reason: reason)
@@ -34,6 +35,10 @@ extension GitRepository {
         }
         new = Self.withCRLF(new)
       }
+      guard edited.file(at: path) != nil else {
+        deleted.append(root + path)
+        continue
+      }
       try FileManager.default.createDirectory(
         at: URL(fileURLWithPath: root + path).deletingLastPathComponent(),
         withIntermediateDirectories: true)
@@ -43,6 +48,7 @@ extension GitRepository {
           : StagedFile(new, for: root + path, FileAccess()))
     }
     for file in staged { try file.commit() }
+    for path in deleted { try FileManager.default.removeItem(atPath: path) }
   }
 
   private static func withCRLF(_ bytes: [UInt8]) -> [UInt8] {

@@ -60,7 +60,7 @@ extension Viewer {
   }
 
   /// Returns the difference that `to` would make now: `revert:ID`, `branch:SOURCE:NAME`, `candidate:SOURCE`,
-  /// or `edit:KEY` with `value` or `copy`, and optionally `shared` and `reason`.
+  /// or `edit:KEY`.
   func proposed(_ query: Query) async throws -> Difference {
     guard try revision(query["from"]) == now else {
       throw ConsoleError(.malformed, "A branch can be compared only with the live keys.")
@@ -73,47 +73,12 @@ extension Viewer {
       return try await difference(.merge(branch: String(match.2)), in: String(match.1))
     }
     if let match = text.wholeMatch(of: /edit:(.+)/) {
-      let named: [String] = [String(match.1), query["copy"]].compactMap(\.self)
-      for key in named + named.map({ "/" + $0 }) where try await overlapsSecret(key) {
-        throw ConsoleError(.impossible, "Edit secrets in a clone.")
-      }
-      for key in named { try checkIsPublished(key) }
-      let value: KeyRequest.Value =
-        query["copy"].map { .copy(from: $0) } ?? .text(query["value"] ?? "")
-      var request = KeyRequest(assignments: [
-        KeyRequest.Assignment(key: String(match.1), value: value)
-      ])
-      request.scope = query["shared"] == nil ? .document : .shared
-      // The page of a missing key says that it is not set, and the preview shows it as added.
-      request.allowsNewKeys = true
-      request.allowsReferences = false
       return try await difference(
-        .edit(request, reason: query["reason"].flatMap { $0.isEmpty ? nil : $0 }),
+        .edit(
+          request(editing: String(match.1), query: query), EditMessage(reason: query["reason"])),
         in: ledger.source(of: Array(match.1.utf8))?.name)
     }
     return try await rollback(of: commit(String(text.trimmingPrefix("revert:"))).commit)
-  }
-
-  /// - Throws: `ConsoleError` if the filters of the cluster's sources leave a key out.
-  private func checkIsPublished(_ key: String) throws {
-    guard ledger.sources.contains(where: { !$0.status.scope.only.isAll }) else { return }
-    let isPublished: Bool = [key, "/" + key].contains { name in
-      ledger.sources.contains { $0.status.publishes(ConfigPath(key: name)) }
-    }
-    guard !isPublished else { return }
-    throw ConsoleError(
-      .impossible, "No source in this cluster publishes \(oneLine(key, bytes: 200)).")
-  }
-
-  /// Returns true if the store encrypts a key, the document that it is a field of, or an item of it.
-  private func overlapsSecret(_ key: String) async throws -> Bool {
-    for path in sequence(first: ConfigPath(key: key), next: \.parent)
-    where try await content(of: Array(path.text.utf8), at: now) == .sealed {
-      return true
-    }
-    return try await items(
-      in: KeySpan(prefix: (key + "/").utf8), at: now, limit: ConsoleLimits.folders
-    ).contains { $0.content == .sealed }
   }
 
   private func rollback(of row: CommitRow) async throws -> Difference {
@@ -158,7 +123,7 @@ extension Viewer {
       changes: try await differing(keys, from: now, to: to), from: now, to: to, list: list)
   }
 
-  private func opened(_ source: String?) throws -> (repository: SourceRepository, head: LiveFiles) {
+  func opened(_ source: String?) throws -> (repository: SourceRepository, head: LiveFiles) {
     guard let source, let repository = repository(of: source),
       let head = ledger.source(named: source)?.status.liveFiles
     else {

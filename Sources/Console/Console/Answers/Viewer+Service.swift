@@ -22,11 +22,6 @@ extension Viewer {
     var waiting: [RolloutRecord.Commit] = []
   }
 
-  private static let environmentWords: [String] = [
-    "prod", "production", "prd", "staging", "stage", "stg", "dev", "development", "test", "qa",
-    "uat",
-  ]
-
   /// Answers `service?path`, for a prefix with a final slash or for a key.
   func service(_ query: Query) async throws -> ServicePage {
     let path: String = try query.required("path")
@@ -44,23 +39,17 @@ extension Viewer {
         }
       }.map(Viewer.brief).fitting()
     }
-    let names: [String] = path.split(separator: "/", omittingEmptySubsequences: false).map(
-      String.init)
-    // The store doesn't know which level holds the environments. Without a usual name, it is the first.
-    let levels: [Int] = names.indices.filter { !names[$0].isEmpty }
-    let named: Int? = levels.first {
-      names[$0].lowercased().split { !$0.isLetter }.map(String.init).contains(
-        where: Self.environmentWords.contains)
-    }
-    if levels.count > 1 {
-      let level: Int = named ?? levels[0]
+    let names: [String] = ServicePlace.names(in: path)
+    if names.count(where: { !$0.isEmpty }) > 1,
+      let level: Int = ServicePlace.environmentLevel(among: names)
+    {
       page.others = try await environments(beside: names, at: level)
       page.environment = page.others.isEmpty ? nil : names[level]
     }
     return page
   }
 
-  private static func span(of path: String) -> KeySpan {
+  static func span(of path: String) -> KeySpan {
     path.hasSuffix("/") ? KeySpan(prefix: path.utf8) : KeySpan(key: Array(path.utf8))
   }
 

@@ -11,7 +11,7 @@ struct Proposal: Sendable {
   enum Wish: Hashable, Sendable {
     case undo(revision: Int64)
     case merge(branch: String)
-    case edit(KeyRequest, reason: String?)
+    case edit(KeyRequest, EditMessage)
   }
 
   /// The facts on which a proposal depends.
@@ -150,7 +150,12 @@ struct Proposal: Sendable {
 
   private static func warnings(of edit: KeyEdit, only: KeyFilter) -> [String] {
     let others: [ConfigPath] = edit.diff.changes.map(\.key).filter { !only.contains($0) }
-    guard !others.isEmpty else { return edit.warnings }
+    // The warnings of `validate` may quote the values of other sources.
+    let added: [Diagnostic] = only.isAll ? edit.addedWarnings(given: EditMessage()) : []
+    guard !others.isEmpty else {
+      return edit.warnings
+        + added.prefix(ConsoleLimits.listedValues).map { "\($0.span.fileAndLine): \($0.message)" }
+    }
     return edit.warnings + [
       "the edit also changes keys of other sources: " + shortList(of: others.map(\.text))
     ]
@@ -197,7 +202,7 @@ struct Proposal: Sendable {
       }
       return try repository.isAncestor(order.tip, of: other)
         ? (other, nil, nil) : (commit(.merge(other), "Merge \(branch)"), nil, nil)
-    case .edit(let request, let reason):
+    case .edit(let request, let message):
       try checkIsOwn(request, only: order.only)
       let edit: KeyEdit
       do {
@@ -211,11 +216,11 @@ struct Proposal: Sendable {
           .impossible,
           edit.after.keySpace == nil
             ? "The latest commit is invalid. Fix it in a clone."
-            : "The branch has this value already.")
+            : edit.warnings.first.map { $0 + "." } ?? "The branch has this value already.")
       }
       let tree: String = try repository.writeTree(edit.tree, onto: order.tip)
       return (
-        try commit(.tree(tree), String(edit.message(reason: reason).dropLast())), nil, edit
+        try commit(.tree(tree), String(edit.message(with: message).dropLast())), nil, edit
       )
     }
   }

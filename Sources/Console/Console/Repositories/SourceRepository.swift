@@ -55,17 +55,33 @@ actor SourceRepository {
   func origins(of key: ConfigPath, in files: LiveFiles, only: KeyFilter) async throws
     -> [Explanation.Step]
   {
+    try await withTree(of: files, only: only) { tree in
+      // The files are found by the repository's prefix, which a filter would narrow.
+      explain(key, in: tree, compileValues(tree, cache: cache)).first?.steps ?? []
+    }
+  }
+
+  /// - Precondition: `only`, the source's filter, matches the keys.
+  func definitions(
+    of keys: [ConfigPath], withChoices chosen: Set<ConfigPath>, in files: LiveFiles, only: KeyFilter
+  ) async throws -> [KeyDefinition] {
+    try await withTree(of: files, only: only) { tree in
+      KeyDefinition.all(of: keys, withChoices: chosen, in: tree, cache: cache)
+    }
+  }
+
+  /// Returns no elements if the files can't be reconstructed.
+  private func withTree<Element>(
+    of files: LiveFiles, only: KeyFilter, read: (SourceTree) -> [Element]
+  ) async throws -> [Element] {
     try await inTurn { clone in
       if try !([files.commit] + files.reverts).allSatisfy(clone.repository.holds) {
         _ = try await fetch(clone)
       }
-      guard
-        let tree: SourceTree = try await FileHistory(
-          of: GitConfigSource(clone.repository), cache: cache.publishing(only: only)
-        ).tree(of: files)
-      else { return [] }
-      // The files are found by the repository's prefix, which a filter would narrow.
-      return explain(key, in: tree, compileValues(tree, cache: cache)).first?.steps ?? []
+      let history = FileHistory(
+        of: GitConfigSource(clone.repository), cache: cache.publishing(only: only))
+      guard let tree: SourceTree = try await history.tree(of: files) else { return [] }
+      return read(tree)
     }
   }
 

@@ -32,6 +32,14 @@ extension EditableFile {
     )
   }
 
+  /// The offsets of the lines that start a section of an INI file. The parser gives a section the place of its first key.
+  var sectionHeaders: [Int] {
+    guard format == .ini else { return [] }
+    return text.bytes.split(separator: 0x0a).filter { line in
+      line.first { $0 > 0x20 } == UInt8(ascii: "[")
+    }.map(\.startIndex)
+  }
+
   /// The separation of a new key from its neighbors.
   enum Separation { case never, byEmptyLines }
 
@@ -43,7 +51,7 @@ extension EditableFile {
   )] {
     let gap: String = apart == .never ? "" : "\n"
     var (parent, rest) = (root, keys[...])
-    while let inner = rest.first.flatMap({ parent[$0] }) {
+    while let inner = rest.first.flatMap(parent.child) {
       (parent, rest) = (inner, rest.dropFirst())
     }
     guard case .map(let members) = parent.content, let name = rest.first else { return [] }
@@ -54,13 +62,17 @@ extension EditableFile {
           file: path, start: .init(line: first?.line ?? 1, column: 1), end: first ?? .start)
       ).map { $0 == "\t" ? $0 : " " })
     var additions: [(offset: Int, text: String)] = []
-    if let lines = lines(for: Array(rest), of: keys, indent: indent) {
+    // A TOML table may exist only as the start of dotted keys, which a new key has to repeat.
+    for count in rest.count...(format == .toml ? keys.count : rest.count) {
+      guard let lines = lines(for: keys.suffix(count), of: keys, indent: indent) else { continue }
       let entry = lines + value + "\n"
       let last: Int? = members.map { range(of: $0.value).upperBound }.max()
       let after = last.flatMap { text.bytes[$0...].firstIndex(of: 0x0a) }.map { $0 + 1 }
-      for offset in [
+      let offsets: [Int?] = [
         after, text.bytes.count, first.map { text.offset(.init(line: $0.line, column: 1)) },
-      ] {
+        sectionHeaders.first,
+      ]
+      for offset in offsets {
         guard let offset else { continue }
         let before = offset == 0 ? "" : text.bytes[offset - 1] == 0x0a ? gap : "\n" + gap
         let isApart = text.bytes[offset...].first.map { $0 == 0x0a || $0 == 0x0d } ?? true

@@ -27,7 +27,7 @@ package struct EditableFile {
 
   private static let byteOrderMark: [UInt8] = [0xef, 0xbb, 0xbf]
 
-  let settings: Settings
+  package let settings: Settings
   let format: FileParser.Format
   let text: SourceText
   private let start: [UInt8]

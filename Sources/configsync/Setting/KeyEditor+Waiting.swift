@@ -7,13 +7,13 @@ import Reconciler
 import RecordModel
 import Records
 
-extension SetCommand {
+extension KeyEditor {
   private static let mergePollInterval: Duration = .seconds(2)
 
   /// Ends the report with whether the change is live, after waiting for that if the user wants to.
   func follow(
     _ commit: CommitID, at location: DeliveryProgress.Location, on remote: DeliveryBranch,
-    of site: Delivery.Site, cache: CompileCache, in report: inout SetReport
+    of site: Delivery.Site, cache: CompileCache, in report: inout EditReport
   ) async throws {
     let sources: [SourceStatus] = report.coverage?.sources ?? []
     guard site.status == nil || !sources.isEmpty else {
@@ -55,7 +55,7 @@ extension SetCommand {
 
   private func wait(
     for commit: CommitID, in sources: [SourceStatus], until deadline: ContinuousClock.Instant,
-    report: inout SetReport
+    report: inout EditReport
   ) async throws {
     var last: (source: String, fate: CommitFate)?
     var check: LiveCheck.Result?
@@ -106,11 +106,14 @@ extension SetCommand {
   )
     async throws -> CommitID?
   {
+    var request: KeyRequest = request
+    request.isRepeated = true
     while .now < deadline {
       try await Task.sleep(for: Self.mergePollInterval)
       // A failed fetch is repeated, and a tip that refuses the edit lacks the values.
       guard let tip: CommitID = try? await remote.refetched().tip,
-        let edit: KeyEdit = try? KeyEdit(request, in: remote.repository.tree(of: tip), cache: cache)
+        let edit: KeyEdit = try? KeyEdit(
+          request, in: remote.repository.tree(of: tip), cache: cache, sealer: sealer)
       else { continue }
       if edit.files.isEmpty, edit.after.keySpace != nil { return tip }
     }

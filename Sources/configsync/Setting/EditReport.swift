@@ -4,8 +4,8 @@ import Operations
 import RecordModel
 import Records
 
-/// The output of `set`: text as the command proceeds, or one JSON object at its end.
-struct SetReport {
+/// The output of `KeyEditor`: text as the command proceeds, or one JSON object at its end.
+struct EditReport {
   private struct Change: Encodable {
     let key: String
     let old: PrintedValue?
@@ -29,7 +29,7 @@ struct SetReport {
   }
 
   let edit: KeyEdit
-  private let addedWarnings: [Diagnostic]
+  var addedWarnings: [Diagnostic]
   private let directory: SourceDirectory
   private let form: OutputOptions
   private let style: HumanRenderer.Style
@@ -45,10 +45,11 @@ struct SetReport {
   var forecasts: [ChangeForecast] = []
 
   init(
-    _ edit: KeyEdit, in directory: SourceDirectory, form: OutputOptions, style: HumanRenderer.Style
+    _ edit: KeyEdit, message: EditMessage, in directory: SourceDirectory, form: OutputOptions,
+    style: HumanRenderer.Style
   ) {
     self.edit = edit
-    addedWarnings = edit.addedWarnings()
+    addedWarnings = edit.addedWarnings(given: message)
     self.directory = directory
     self.form = form
     self.style = style
@@ -65,7 +66,16 @@ struct SetReport {
 
   /// The warnings that the edit adds.
   private var warnings: [String] {
-    addedWarnings.map { "\(text(of: $0.span)): \($0.message) [\($0.code.rawValue)]" }
+    addedWarnings.map { warning in
+      let isAskedFor: Bool =
+        !edit.unsetKeys.isEmpty && [.layerRemoved, .composeRemoved].contains(warning.code)
+      let hint: String? =
+        isAskedFor
+        ? "for CI to accept that, the commit's title needs '[allow-prune]', which --allow-prune adds"
+        : warning.hint
+      return "\(text(of: warning.span)): \(warning.message) [\(warning.code.rawValue)]"
+        + (hint.map { "; " + $0 } ?? "")
+    }
       + edit.warnings
       + [coverage?.warning].compactMap(\.self) + forecasts.flatMap(\.warnings).uniqued(by: \.self)
   }
@@ -73,14 +83,19 @@ struct SetReport {
   func printChanges() {
     guard form.output == .text else { return }
     for change in changes {
-      let suffix: String? = place(of: change.key).map {
-        "  (\(text(of: $0.span))\($0.overridden.map { ", overrides " + text(of: $0) } ?? ""))"
+      let suffix: String? = place(of: change.key).map { place in
+        edit.unsetKeys.contains(where: change.key.overlaps)
+          ? "  (inherits \(text(of: place.span)))"
+          : "  (\(text(of: place.span))\(place.overridden.map { ", overrides " + text(of: $0) } ?? ""))"
       }
       let lines: [String] = ValueChange(
         old: change.old?.value, new: change.new?.value, types: change.types
       )
       .lines(key: printableLine(change.key.text), suffix: printableLine(suffix ?? ""), style)
       for line in lines { print(line) }
+    }
+    for file in edit.files where edit.tree.file(at: file) == nil {
+      print(printableLine("\(directory.prefix + file) has no values left, and is deleted"))
     }
     for warning in warnings { print("warning: " + printableLine(warning)) }
     if let pushedTo, let commit { print("pushed \(commit.short) to '\(printableLine(pushedTo))'") }

@@ -6,7 +6,7 @@ import Reconciler
 import RecordModel
 import Records
 
-extension SetCommand {
+extension KeyEditor {
   /// The most pushes of one change. Each one that loses a race is planned again, on top of the winner.
   private static let pushAttempts: Int = 20
   private static let committerCodes: [DiagnosticCode] = [
@@ -24,29 +24,30 @@ extension SetCommand {
     if site.status?.isContained(in: remote.tip, of: site.repository) == false {
       try await delivery.completeHistory(of: remote)
     }
+    let firstTip: CommitID = remote.tip
     for _ in 0..<Self.pushAttempts {
       let edit: KeyEdit = try await edit(
         site.repository.sourceTree(at: remote.tip.text), of: site.repository, cache: cache)
-      var report = SetReport(edit, in: site.repository.directory, form: form, style: color.style())
+      try checkLists(of: edit, at: site, firstTip: firstTip)
+      var report: EditReport = report(of: edit, in: site.repository)
       report.coverage = await delivery.coverage(
-        of: edit.files.isEmpty ? edit.keys : edit.diff.changes.map(\.key), at: site)
+        of: edit.diff.changes.isEmpty ? edit.keys : edit.diff.changes.map(\.key), at: site)
       report.source = (report.coverage?.sources.first ?? site.status)?.name
       var location: DeliveryProgress.Location = delivery.location(of: remote, at: site)
       guard !edit.files.isEmpty else {
+        if !edit.warnings.isEmpty || flags.wait && report.coverage?.warning != nil {
+          report.printChanges()
+        }
         guard flags.wait, !dryRun else {
           return try report.finish("nothing to change: '\(remote.name)' has these values")
         }
-        if report.coverage?.warning != nil { report.printChanges() }
         return try await follow(
           remote.tip, at: location, on: remote, of: site, cache: cache, in: &report)
       }
       let commit: CommitID = try await site.repository.writeCommit(
         tree: site.repository.writeTree(edit.tree, onto: remote.tip), parent: remote.tip,
-        message: edit.message(reason: message))
-      report.forecasts = try await validate(commit, of: report, on: remote, cache: cache)
-      for peer in await delivery.forecastsOfPeers(for: commit, at: site, cache: cache) {
-        try peer.checkRejections()
-      }
+        message: edit.message(with: message))
+      report.forecasts = try await validate(commit, of: report, at: site, on: remote, cache: cache)
       if dryRun {
         report.printChanges()
         return try report.finish("dry run: nothing was changed")
@@ -72,11 +73,32 @@ extension SetCommand {
     )
   }
 
+  /// A list is given as a whole, so one that others have changed meanwhile would lose their items.
+  ///
+  /// - Parameter firstTip: the remote's commit when the command started, which stands in for a missing checkout.
+  private func checkLists(of edit: KeyEdit, at site: Delivery.Site, firstTip: CommitID) throws {
+    let repository: GitRepository = site.repository
+    let unseen: [ConfigPath] = try edit.unseenLists {
+      // A checkout may have no commit yet, or no history in common with the remote.
+      guard site.clone == nil, !repository.isBare, let head: CommitID = try? repository.resolve()
+      else { return [try repository.tree(of: firstTip)] }
+      let base: CommitID? = try? repository.mergeBase(of: head, and: firstTip)
+      return try [head, base].compactMap(\.self).map { try repository.tree(of: $0) }
+    }
+    guard !unseen.isEmpty else { return }
+    throw CommandFailure(
+      .no,
+      printableLine(
+        "nothing was written: the remote has a newer version of the list \(shortList(of: unseen.map(\.text))). Run 'git pull', and give the list again with its changes"
+      ))
+  }
+
   /// Validates a commit as each source that has to accept it would.
   ///
   /// - Returns: the forecasts of the sources whose live commit the branch contains.
   private func validate(
-    _ commit: CommitID, of report: SetReport, on remote: DeliveryBranch, cache: CompileCache
+    _ commit: CommitID, of report: EditReport, at site: Delivery.Site, on remote: DeliveryBranch,
+    cache: CompileCache
   ) async throws -> [ChangeForecast] {
     let (edit, repository) = (report.edit, remote.repository)
     var forecasts: [ChangeForecast] = []
@@ -109,6 +131,9 @@ extension SetCommand {
       if !isUpToMerger { try check(result, of: edit, in: repository) }
     }
     for forecast in forecasts { try forecast.checkRejections() }
+    for peer in await delivery.forecastsOfPeers(for: commit, at: site, cache: cache) {
+      try peer.checkRejections()
+    }
     return forecasts
   }
 }
