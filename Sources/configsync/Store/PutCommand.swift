@@ -8,6 +8,8 @@ struct PutCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "put", abstract: "Write a key manually.",
     discussion: """
+      In a terminal, asks before it writes a key of a source. To change one permanently, use 'set'.
+
       Example:
         configsync put /scratch/note hello
       """)
@@ -26,12 +28,14 @@ struct PutCommand: AsyncParsableCommand {
       value == "-" ? [UInt8](FileHandle.standardInput.readDataToEndOfFile()) : Array(value.utf8)
     try refuseReserved(.key(Array(key.utf8)))
     let (key, lease) = (Array(key.utf8), try lease.map(leaseID) ?? 0)
+    let hasAsked: Bool = try await confirmManualWrite(
+      to: .key(key), in: cluster, instead: "set KEY VALUE")
     let (revision, owner) = try await cluster.withClient { client in
       let revision = try await client.put(key, bytes, lease: lease)
       // A user who may not read the records has no source to be told of.
       return (revision, try? await client.records().owner(of: key))
     }
-    if let owner {
+    if let owner, !hasAsked {
       printError(
         "configsync: note: source '\(printableLine(owner))' manages this prefix, and its "
           + "reconciler may revert the change: edit the repository instead")
@@ -44,6 +48,8 @@ struct DelCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "del", abstract: "Delete a key, or all keys under a prefix.",
     discussion: """
+      In a terminal, asks before it deletes a key of a source. To remove one permanently, use 'unset'.
+
       Exits with 1 if there was nothing to delete.
 
       Example:
@@ -65,6 +71,8 @@ struct DelCommand: AsyncParsableCommand {
     {
       try refuseReserved(prefix ? .prefix(bytes) : .key(bytes))
     }
+    try await confirmManualWrite(
+      to: prefix ? .prefix(bytes) : .key(bytes), in: cluster, instead: "unset KEY")
     let count = try await cluster.withClient { [prefix] client in
       try await client.delete(prefix ? .prefix(bytes) : .key(bytes))
     }
