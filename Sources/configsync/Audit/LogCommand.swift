@@ -13,7 +13,7 @@ struct LogCommand: AsyncParsableCommand {
 
       Examples:
         configsync log -n 5
-        configsync log HEAD~3..HEAD
+        configsync log HEAD~3..HEAD --patch
         configsync log /production/payments/ --since 7d --author ada
       """)
 
@@ -36,6 +36,9 @@ struct LogCommand: AsyncParsableCommand {
   var all: Bool = false
   @Option(name: [.long, .customShort("n")], help: "The maximum number of commits to list.")
   var limit = 50
+  @Flag(help: "Show the old and new values of each revision, as 'show' does.")
+  var patch: Bool = false
+  @OptionGroup(title: "Repository (for compacted values)") var repository: RepositoryOptions
   @OptionGroup var form: OutputOptions
   @OptionGroup var color: ColorOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
@@ -49,27 +52,36 @@ struct LogCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    let (rows, rest) = try await cluster.withReadingClient { [self] client in
+    let (rows, patches, rest) = try await cluster.withReadingClient { [self] client in
       let (log, selection): (FilteredLog, KeySelection?) = try await read(from: client)
       warnOfUndecided(log.undecided, changing: "keys under '\(selection?.prefix ?? "")'")
-      return try await (
-        self.rows(of: log, about: selection, in: client), self.rest(of: log, in: client)
-      )
+      let rows = try await self.rows(of: log, about: selection, in: client)
+      let patches: [RevisionPatch] = try await RevisionPatch.all(
+        of: patch ? rows.map(\.change) : [], about: selection, repository: repository,
+        user: cluster.operatorName, in: client)
+      return (rows, patches, try await self.rest(of: log, in: client))
     }
-    try form.show(rows.map(\.change)) {
-      let details: [[String]] = rows.map { change, _ in
+    func printRows() {
+      let details: [[String]] = rows.map(\.change).enumerated().map { index, change in
         // Most staged commits pass, so only the exceptions get a line.
         let rollout: [String] =
           change.rollout.flatMap {
             $0.result == .passed ? nil : ["    " + printableLine($0.summary)]
           } ?? []
         return change.bodyLines + change.includedLines(limit: Self.includedCommits) + rollout
+          + (patch ? patches[index].lines : [])
       }
       printTable(
         headers: PrintedCommit.headers + ["KEYS", "MESSAGE"],
         rows: rows.map { $0.change.cells + [$0.counts, $0.change.summary] }, coloring: 1,
         style: color.style(), details: details)
       if let rest { print(rest) }
+    }
+    if patch {
+      try form.show(patches) { printRows() }
+      noteOrigin(of: patches.flatMap(\.values))
+    } else {
+      try form.show(rows.map(\.change)) { printRows() }
     }
     if rest != nil, form.output == .json {
       printError("configsync: the list is cut short at \(limit) entries: raise --limit for more")

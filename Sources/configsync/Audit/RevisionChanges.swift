@@ -124,8 +124,31 @@ struct RevisionChanges: Sendable {
       recorded?.isComplete == true || counts.map { $0.puts + $0.deletes } == changes.count
   }
 
+  /// Drops the changes of other keys.
+  mutating func keep(where isWanted: ([UInt8]) -> Bool) { changes.removeAll { !isWanted($0.key) } }
+
+  /// Recovers compacted values, and hides secrets.
+  ///
+  /// - Returns: the origin of each change.
+  mutating func prepareOutput(
+    at revision: Int64, entry: AuditEntry?, history: HistoryReader, in client: ConfigClient
+  ) async throws -> [PrintedCommit] {
+    let records: RecordReader = client.records()
+    if isCompacted, let entry { try await recover(entry, by: history) }
+    // A manual write may have replaced a secret of any source.
+    let sources: [String] =
+      if let entry { [entry.source] } else { try await records.sources() }
+    try await redact(
+      given: records.lineage(of: records.commits(at: [revision]).values, andHeadsOf: sources),
+      in: client)
+    addTypes(from: entry)
+    return try await client.changes(
+      behind: changes.map { KeyVersion(key: $0.key, revision: revision) },
+      among: entry.map { [revision: $0] } ?? [:])
+  }
+
   /// Replaces compacted values with those in Git.
-  mutating func recover(_ entry: AuditEntry, by reader: HistoryReader) async throws {
+  private mutating func recover(_ entry: AuditEntry, by reader: HistoryReader) async throws {
     guard changes.contains(where: { $0.old == .compacted || $0.new == .compacted }) else { return }
     let keys: HistoryReader.CommitKeys = try await reader.keys(around: entry)
     for (index, change) in changes.enumerated() {
@@ -135,14 +158,14 @@ struct RevisionChanges: Sendable {
   }
 
   /// Adds the changes of type that the revision's record lists.
-  mutating func addTypes(from entry: AuditEntry?) {
+  private mutating func addTypes(from entry: AuditEntry?) {
     for (index, change) in changes.enumerated() {
       changes[index].types = entry?.typeChange(of: change.key)
     }
   }
 
   /// Sets the values for output. A key that the store encrypts now may still have the same value.
-  mutating func redact(given lineage: SourceLineage, in client: ConfigClient) async throws {
+  private mutating func redact(given lineage: SourceLineage, in client: ConfigClient) async throws {
     let keys: [[UInt8]] = changes.map(\.key).sorted { $0.lexicographicallyPrecedes($1) }
     guard let first = keys.first, let last = keys.last else { return }
     let span = KeySpan(from: first, to: last + [0])

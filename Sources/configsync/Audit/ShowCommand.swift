@@ -8,23 +8,9 @@ import Records
 import StoreModel
 
 struct ShowCommand: AsyncParsableCommand {
-  private struct Change: Encodable {
-    var key: String
-    var kind: String
-    var value: PrintedPastValue?
-    var previous: PrintedPastValue?
-    var diff: ValueDiff?
-    /// True if the store has compacted one of the values, and it was read from Git; otherwise nil.
-    var fromGit: Bool?
-    var types: TypeChange?
-    /// The reason for the write, and the commit and author of the value.
-    var cause: ChangeOrigin.Kind
-    var commit: String?
-    var author: String?
-  }
   private struct Shown: Encodable {
     var change: PrintedCommit
-    var keys: [Change]
+    var keys: [PrintedKeyChange]
     /// The record that the program itself wrote at the revision, if there is no commit.
     var event: RecordedEvent?
     /// Changes of what users may do.
@@ -133,29 +119,21 @@ struct ShowCommand: AsyncParsableCommand {
     let decisions: [Decision] =
       found.changes.isEmpty
       ? try await records.decisions(of: sources, in: revision...revision, limit: 1) : []
-    if found.isCompacted, let entry {
-      try await found.recover(entry, by: HistoryReader(of: records, repository: repository))
-    } else if !found.isComplete, found.changes.isEmpty, decisions.isEmpty {
+    guard found.isComplete || entry != nil || !found.changes.isEmpty || !decisions.isEmpty else {
       throw CommandFailure(
         .unknown,
         "revision \(revision) was compacted and has no record, so its changes are unknown")
     }
-
-    try await found.redact(
-      given: records.lineage(of: commits.values, andHeadsOf: entry.map { [$0.source] } ?? sources),
+    let origins: [PrintedCommit] = try await found.prepareOutput(
+      at: revision, entry: entry, history: HistoryReader(of: records, repository: repository),
       in: client)
-    found.addTypes(from: entry)
     let commit: AppliedCommit? = commits[revision]
-    let origins: [PrintedCommit] = try await client.changes(
-      behind: found.changes.map { KeyVersion(key: $0.key, revision: revision) },
-      among: entry.map { [revision: $0] } ?? [:])
-
     let unrecorded: PrintedCommit =
       origins.first ?? entry.map(PrintedCommit.init)
       ?? PrintedCommit(revision: revision, decision: decisions.first)
     let shown: Shown = Shown(
       change: commit == nil ? unrecorded : entry.map(PrintedCommit.init) ?? unrecorded,
-      keys: zip(found.changes, origins).map(Self.change),
+      keys: zip(found.changes, origins).map(PrintedKeyChange.init),
       event: commit == nil ? written.compactMap(RecordedEvent.init).first : nil,
       access: written.compactMap(\.accessChanges).first ?? [], isCompacted: found.isCompacted,
       isComplete: found.isComplete && !found.isRestricted,
@@ -256,15 +234,5 @@ struct ShowCommand: AsyncParsableCommand {
     throw CommandFailure(
       .unknown,
       printableLine("the sources \(shortList(of: names)) all match; choose one with --source"))
-  }
-
-  private static func change(_ change: RevisionChanges.Change, by origin: PrintedCommit) -> Change {
-    Change(
-      key: String(decoding: change.key, as: UTF8.self),
-      kind: change.new == .absent ? "delete" : "put", value: change.shownNew.ifPresent,
-      previous: change.shownOld.ifPresent,
-      diff: ValueChange.report(old: change.shownOld.value, new: change.shownNew.value),
-      fromGit: change.old.isFromGit || change.new.isFromGit ? true : nil, types: change.types,
-      cause: origin.kind, commit: origin.commit, author: origin.author)
   }
 }

@@ -1,0 +1,65 @@
+import ConfigSyncClient
+import Operations
+import RecordModel
+import Records
+import StoreModel
+
+/// A row of `log` with the values that its revision has changed.
+struct RevisionPatch: Encodable {
+  private enum CodingKeys: CodingKey { case keys, isComplete }
+
+  private let change: PrintedCommit
+  private var keys: [PrintedKeyChange] = []
+  /// False if the revision may have changed more of the selected keys.
+  private var isComplete: Bool = false
+  private(set) var lines: [String] = []
+  private(set) var values: [PastValue] = []
+
+  /// - Parameter selection: nil for all keys.
+  static func all(
+    of changes: [PrintedCommit], about selection: KeySelection?, repository: RepositoryOptions,
+    user: String, in client: ConfigClient
+  ) async throws -> [RevisionPatch] {
+    guard !changes.isEmpty else { return [] }
+    let records: RecordReader = client.records()
+    let now: Int64 = try await client.range(.key(Array(ReservedKeys.sources.utf8))).revision
+    let entries: [Int64: AuditEntry] = try await records.entries(at: Set(changes.map(\.revision)))
+    let history = HistoryReader(of: records, repository: repository)
+    var patches: [RevisionPatch] = []
+    for change in changes {
+      var patch = RevisionPatch(change: change)
+      let entry: AuditEntry? = entries[change.revision]
+      do {
+        var found: RevisionChanges = try await RevisionChanges(
+          at: change.revision, now: now, entry: entry,
+          hasRecord: entry != nil || change.decision != nil, user: user, in: client)
+        found.keep { selection?.contains($0) != false }
+        let origins: [PrintedCommit] = try await found.prepareOutput(
+          at: change.revision, entry: entry, history: history, in: client)
+        patch.add(found, origins: origins)
+      } catch let error as ClientError where error.cause == .permissionDenied {
+        patch.lines = ["    (this user may not read the changed keys)"]
+      }
+      patches.append(patch)
+    }
+    return patches
+  }
+
+  private init(change: PrintedCommit) { self.change = change }
+
+  private mutating func add(_ found: RevisionChanges, origins: [PrintedCommit]) {
+    keys = zip(found.changes, origins).map(PrintedKeyChange.init)
+    isComplete = found.isComplete && !found.isRestricted
+    values = found.changes.flatMap { [$0.old, $0.new] }
+    lines = found.changes.flatMap(\.lines).map { "    " + $0 }
+    if !found.isComplete { lines.append("    (compacted: it may have changed more keys)") }
+    if found.isRestricted { lines.append("    (only the keys that this user may read)") }
+  }
+
+  func encode(to encoder: any Encoder) throws {
+    try change.encode(to: encoder)
+    var object: KeyedEncodingContainer<CodingKeys> = encoder.container(keyedBy: CodingKeys.self)
+    try object.encode(keys, forKey: .keys)
+    try object.encode(isComplete, forKey: .isComplete)
+  }
+}
