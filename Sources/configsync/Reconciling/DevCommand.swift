@@ -22,7 +22,8 @@ struct DevCommand: AsyncParsableCommand {
       'configsync exec --repo . --prefix PREFIX -- PROGRAM'.
 
       The console listens on the first port after the members' ports: http://127.0.0.1:2385/ by \
-      default.
+      default. The client libraries connect to the client port plus 20: \
+      CONFIGSYNC_RELAYS=http://127.0.0.1:2399. If either port is taken, the log names another.
 
       Example (run 'configsync watch --prefix /' in another terminal):
         configsync dev --repo my-config
@@ -51,7 +52,7 @@ struct DevCommand: AsyncParsableCommand {
 
   @Option(
     help:
-      "A URL at which to serve GET /config/v1/PREFIX as a relay does, such as http://127.0.0.1:2391."
+      "The URL at which to serve the libraries and GET /config/v1/PREFIX, as a relay does. Default: --port plus 20."
   )
   var listenHttp: String = environment("LISTEN_HTTP", "")
 
@@ -114,16 +115,7 @@ struct DevCommand: AsyncParsableCommand {
           for await _ in readiness { break }
           // The wait also ends if a member can't start.
           try Task.checkCancellation()
-          var urls: Logger.Metadata = ["endpoints": "\(endpoints.joined(separator: ","))"]
-          if listenHttp.isEmpty {
-            urls["hint"] = "a client library needs --listen-http http://127.0.0.1:2391"
-          } else {
-            urls["http"] = "\(listenHttp)/config/v1/"
-            urls["CONFIGSYNC_RELAYS"] = "\(listenHttp)"
-          }
-          logger.notice("ready", metadata: urls)
-          ClusterOptions.warnAboutCurrentContext(besides: endpoints, to: logger)
-          try await deliver(by: daemon, to: endpoints)
+          try await deliver(by: daemon, to: endpoints, logger: logger)
         }
         // The first error ends the whole group.
         while try await group.next() != nil {}
@@ -131,26 +123,62 @@ struct DevCommand: AsyncParsableCommand {
     }
   }
 
-  /// Runs the reconciler, and the relay if there is one.
-  private func deliver(by daemon: ReconcilerDaemon, to endpoints: [String]) async throws {
+  /// Runs the relay and, once that listens, the reconciler.
+  private func deliver(by daemon: ReconcilerDaemon, to endpoints: [String], logger: Logger)
+    async throws
+  {
+    let (urls, listening) = AsyncStream.makeStream(
+      of: String.self, bufferingPolicy: .bufferingOldest(1))
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask {
+        defer { listening.finish() }
+        try await relay(from: endpoints, logger: logger) { listening.yield($0) }
+      }
+      group.addTask {
+        guard let url: String = await urls.first(where: { _ in true }) else { return }
+        logger.notice(
+          "ready",
+          metadata: [
+            "endpoints": "\(endpoints.joined(separator: ","))", "http": "\(url)/config/v1/",
+            "CONFIGSYNC_RELAYS": "\(url)",
+          ])
+        ClusterOptions.warnAboutCurrentContext(besides: endpoints, to: logger)
         try await ClusterOptions.withClient(endpoints) { client in
           let lease = EtcdSourceLease(client, takesOver: true)
           try await lease.whileKept { try await daemon.run(client, lease: lease) }
         }
       }
-      if !listenHttp.isEmpty {
-        var settings: RelaySettings = RelaySettings(endpoints: endpoints, prefixes: ["/"])
-        settings.name = "dev"
-        settings.httpURLs = [listenHttp]
-        let relay: RelayServer = RelayServer(
-          settings, logger: quietLogger("configsync.relay"))
-        group.addTask { try await relay.run() }
-      }
       while try await group.next() != nil {}
     }
   }
+
+  /// Serves the libraries. If the default port is taken, the system chooses one.
+  ///
+  /// - Parameter started: gets the URL.
+  private func relay(
+    from endpoints: [String], logger: Logger, started: @escaping @Sendable (String) -> Void
+  ) async throws {
+    func serve(at url: String) async throws {
+      var settings: RelaySettings = RelaySettings(endpoints: endpoints, prefixes: ["/"])
+      settings.name = "dev"
+      settings.httpURLs = [url]
+      try await RelayServer(settings, logger: quietLogger("configsync.relay")).run {
+        [listenHttp, advertisedHost] ports in
+        started(listenHttp.isEmpty ? "http://\(advertisedHost):\(ports.http[0])" : listenHttp)
+      }
+    }
+    guard listenHttp.isEmpty else { return try await serve(at: listenHttp) }
+    do {
+      try await serve(at: "http://\(listenHost):\(port + Self.relayPortOffset)")
+    } catch let error as RelayError {
+      logger.warning("serving the libraries on another port", metadata: ["reason": "\(error)"])
+      try await serve(at: "http://\(listenHost):0")
+    }
+  }
+
+  private static let relayPortOffset: Int = 20
+
+  private var advertisedHost: String { listenHost == "0.0.0.0" ? "127.0.0.1" : listenHost }
 
   private func daemon(of source: GitConfigSource, logger: Logger) throws -> ReconcilerDaemon {
     var file: DaemonFile = DaemonFile()
@@ -215,9 +243,7 @@ struct DevCommand: AsyncParsableCommand {
     options.name = "member\(index + 1)"
     options.dataDirectory = "\(dataDir)/\(options.name)"
     options.listenClientURLs = ["http://\(listenHost):\(port + index)"]
-    options.advertiseClientURLs = [
-      "http://\(listenHost == "0.0.0.0" ? "127.0.0.1" : listenHost):\(port + index)"
-    ]
+    options.advertiseClientURLs = ["http://\(advertisedHost):\(port + index)"]
     options.listenPeerURLs = ["http://127.0.0.1:\(peerPort(index))"]
     options.initialCluster = (0..<members).map { other in
       "member\(other + 1)=http://127.0.0.1:\(peerPort(other))"

@@ -19,6 +19,8 @@ start
 eventually has /production/api/pool 1
 says 1 'no key' configsync get /production/api/password
 logs dev http://127.0.0.1:2381
+logs dev CONFIGSYNC_RELAYS=http://127.0.0.1:2399
+eventually says 0 '"pool"' curl -fs http://127.0.0.1:2399/config/v1/staging/api/
 
 git switch -qc try
 configsync set staging/api/pool 2 >/dev/null && commit
@@ -51,6 +53,10 @@ says 2 'not confirmed' configsync set staging/web/pool 4 --push --wait --branch 
 says 0 "only in 'configsync dev'. Nothing was pushed" configsync rollback HEAD --yes --wait
 
 ends dev 0 TERM
+# It also starts if the libraries' port is taken.
+background squatter python3 -m http.server --bind 127.0.0.1 2399
+eventually says 0 'Directory listing' curl -fs http://127.0.0.1:2399/
 start --branch main --secret-key "$key"
 eventually has /staging/api/pool 1
 eventually has /production/api/password canary-production
+eventually says 0 '"pool"' curl -fs "$(grep -oP 'CONFIGSYNC_RELAYS=\K\S+' "$work/dev.log" | tail -n 1)/config/v1/staging/api/"
