@@ -33,6 +33,27 @@ struct EditorSettingsTests {
     #expect(settings["yaml.customTags"] as? [String] == ["!sealed scalar", "!from scalar"])
   }
 
+  @Test(arguments: [
+    (#"{"properties": {"a": {"type": "integer"}}}"#, "./.whole.json"),
+    (#"{"properties": {"a": {"items": {"required": ["b"]}}}}"#, "./.whole.json"),
+    (#"{"$ref": ".fields.json", "required": ["a"]}"#, "./.fields.json"),
+    (#"{"properties": {"a": {"required": ["b"]}}}"#, nil),
+    (
+      #"{"oneOf": [{"properties": {"a": {"const": 1}}}, {"properties": {"a": {"const": 2}}}]}"#, nil
+    ),
+  ])
+  func aLayerGetsNoSchemaThatDemandsInheritedMembers(schema: String, expected: String?) throws {
+    let tree: SourceTree = configuredTree(
+      settings: "layers: {prod: [base]}\nfiles: [{match: '*/api.yaml', schema: .whole.json}]",
+      files: [".whole.json": schema, ".fields.json": "{}"])
+    let earlier: String = #"{"yaml.schemas": {"./.whole.json": ["/*/api.yaml"]}}"#
+    let bytes: [UInt8] = try EditorSettings(for: tree).merged(into: Array(earlier.utf8))
+    let settings = try #require(JSONSerialization.jsonObject(with: Data(bytes)) as? [String: Any])
+    let schemas = try #require(settings["yaml.schemas"] as? [String: [String]])
+    #expect(
+      schemas.filter { $0.value == ["/*/api.yaml"] }.map(\.key) == [expected].compactMap(\.self))
+  }
+
   @Test func otherSettingsAndCommentsStay() throws {
     let own: String =
       "{\n  // Ours\n  \"editor.tabSize\": 2,\n  \"yaml.customTags\": [\"!Ref\"],\n}\n"

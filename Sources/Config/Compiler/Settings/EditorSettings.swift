@@ -1,37 +1,73 @@
 package import ConfigModel
+import JSONSchema
 
 /// The settings with which yaml-language-server checks a source's files.
 package struct EditorSettings {
   package static let fileName: String = ".vscode/settings.json"
+  private static let accessSchema: String = "./.schemas/access.schema.json"
   private static let tags: [String] = ["!sealed scalar", "!from scalar"]
 
   /// The patterns of the files that each schema applies to.
   private var patterns: [String: [String]] = [
     "./.schemas/configsync.schema.json": ["/" + Settings.fileName],
-    "./.schemas/access.schema.json": ["/" + Settings.accessFileName],
+    EditorSettings.accessSchema: ["/" + Settings.accessFileName],
   ]
+
+  /// The patterns that an earlier run may have written, but whose files the schema would mark although they are valid.
+  private var outdated: [String: [String]] = [:]
 
   package init(for tree: SourceTree) {
     let settings: Settings = readSettings(tree) ?? Settings()
     let rules = PublishingRules(settings: settings)
-    func add(_ schema: NamedSchema?, pattern: String) {
-      let name: String? =
-        switch schema?.target {
-        case .file(let path): "./" + path.text
-        case .uri(let id): tree.files.first { Self.identifier(of: $0) == id }.map { "./" + $0.path }
-        case .nowhere, nil: nil
-        }
-      guard let name, case let path = "/" + settings.path(ofName: pattern),
+    let plan = CompositionPlan(settings, in: tree)
+    let shelf = SchemaShelf(tree, CompileCache())
+    func add(_ schema: NamedSchema?, pattern: String, isMerged: Bool) {
+      guard let schema, let whole: ConfigPath = shelf.path(of: schema) ?? schema.filePath else {
+        return
+      }
+      let path: String = "/" + settings.path(ofName: pattern)
+      let fitting: ConfigPath? =
+        isMerged ? Self.schema(forLayersOf: whole, in: tree, shelf: shelf) : whole
+      if fitting != whole { outdated["./" + whole.text, default: []].append(path) }
+      guard let name: String = fitting.map({ "./" + $0.text }),
         patterns[name]?.contains(path) != true
       else { return }
       patterns[name, default: []].append(path)
     }
-    for rule in settings.files { add(rule.schema, pattern: rule.match.pattern) }
-    for document in CompositionPlan(settings, in: tree).documents {
+    let directories: [String] = settings.layers.flatMap(\.directories).map { "/" + $0 + "/" }
+    let composed: [String] = plan.documents.flatMap(\.files)
+    for rule in settings.files {
+      let start: String = rule.match.fixedStart
+      add(
+        rule.schema, pattern: rule.match.pattern,
+        isMerged: directories.contains { $0.hasPrefix(start) || start.hasPrefix($0) }
+          || composed.contains { rule.match.matches($0) })
+    }
+    for document in plan.documents {
       for schema in rules.schemas(for: document.rulePath) {
-        for file in document.files { add(schema, pattern: file) }
+        for file in document.files { add(schema, pattern: file, isMerged: true) }
       }
     }
+    // The language server matches a pattern at any depth.
+    let access: String = "/" + Settings.accessFileName
+    if tree.files.contains(where: { $0.path.hasSuffix(access) && rules.name(of: $0) != nil }) {
+      outdated[Self.accessSchema] = patterns.removeValue(forKey: Self.accessSchema)
+    }
+  }
+
+  /// Returns the schema itself if a layer may omit any member, or else the one that it extends with `$ref`, if that fits.
+  private static func schema(forLayersOf path: ConfigPath, in tree: SourceTree, shelf: SchemaShelf)
+    -> ConfigPath?
+  {
+    if shelf.schema(at: path).program?.acceptsOmissions != false { return path }
+    guard
+      case .string(let target)? = tree.file(at: path.text).flatMap({ readDocuments(of: $0).first }
+      )?[
+        "$ref"]?.content,
+      let base: ConfigPath = shelf.path(
+        of: NamedSchema(target, from: path.text, at: SourceSpan(file: path.text)))
+    else { return nil }
+    return shelf.schema(at: base).program?.acceptsOmissions == true ? base : nil
   }
 
   /// Returns a settings file with these settings. Its other settings, schemas and tags stay, and so do its comments.
@@ -64,13 +100,21 @@ package struct EditorSettings {
       let new: ConfigValue = list(own, after: old)
       if !new.hasContent(of: list([], after: old)) { file = try file.setting(path, toPlain: new) }
     }
+    for (schema, paths) in outdated.sorted(by: { $0.key < $1.key }) {
+      let path: [String] = ["yaml.schemas", schema]
+      guard let old: [ConfigValue] = file.value(at: path)?.asList else { continue }
+      let kept: [ConfigValue] = old.filter { item in !paths.contains { item.content == .string($0) }
+      }
+      guard kept.count < old.count else { continue }
+      file =
+        try kept.isEmpty
+        ? file.removing(path) : file.setting(path, toPlain: ConfigValue(.sequence(kept), at: span))
+    }
     return file.bytes
   }
+}
 
-  private static func identifier(of file: SourceTree.File) -> String? {
-    guard FileParser.format(of: file.path) != nil,
-      case .string(let id)? = readDocuments(of: file).first?["$id"]?.content
-    else { return nil }
-    return id
-  }
+extension NamedSchema {
+  /// The path that the reference names, also if the file is missing.
+  fileprivate var filePath: ConfigPath? { if case .file(let path) = target { path } else { nil } }
 }
