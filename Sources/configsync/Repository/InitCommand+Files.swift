@@ -139,6 +139,25 @@ extension InitCommand {
       """
     ),
     (
+      "AGENTS.md",
+      """
+      # Editing this configuration
+
+      configsync publishes the files under `config/` as keys. A commit on the main branch goes live, so work on a branch, and open
+      a pull request. A key's value may come from several files: each environment inherits the layers in `configsync.yaml`.
+
+      - List the keys with `configsync build`, and find a value's file with `configsync build --explain KEY`.
+      - Change a value with `configsync set KEY VALUE`. Add a key with `--new`, and a default with `--new --shared`.
+      - Return to the inherited value with `configsync unset KEY`. Delete a key with `--delete`.
+      - Never write a secret to a file or a command line. A person runs `configsync secret seal KEY`.
+      - Before you commit, run `configsync validate --strict` and `configsync test`, and review `configsync diff`.
+      - Don't change schemas, policies, owners or `access.yaml` to make a check pass, and don't add `[allow-prune]` or
+        `[allow-plaintext]` to a commit, unless you are asked to.
+      - Don't run `put`, `del`, `apply` or any command with `--push`, unless you are asked to. They change live values.
+
+      """
+    ),
+    (
       ".gitignore",
       """
       # The data directory of 'configsync dev'.

@@ -41,14 +41,17 @@ struct InitCommand: ParsableCommand {
       valueName: "directory"))
   var path: SourceDirectory = .root
 
-  private func files(with pipelines: Pipelines) -> [(String, String)] {
+  @Flag(help: "Write no CI pipelines.")
+  var noPipelines: Bool = false
+
+  private func files(with pipelines: [(String, String)]) -> [(String, String)] {
     let editorFiles: [(String, String)] = InitCommand.editorSchemas
     guard let nested: NestedStarter = NestedStarter(in: path) else {
-      return editor ? editorFiles : InitCommand.files + editorFiles + pipelines.files
+      return editor ? editorFiles : InitCommand.files + editorFiles + pipelines
     }
     return editor
       ? nested.placed(editorFiles)
-      : nested.placed(InitCommand.files + editorFiles) + pipelines.files
+      : nested.placed(InitCommand.files + editorFiles) + pipelines
   }
 
   func validate() throws {
@@ -73,11 +76,12 @@ struct InitCommand: ParsableCommand {
     }
     if adopt { return try adoptRepository() }
     if !editor { try checkSurroundings() }
-    let pipelines = Pipelines(in: root.path, for: NestedStarter(in: path))
+    let pipelines: Pipelines? =
+      noPipelines ? nil : Pipelines(in: root.path, for: NestedStarter(in: path))
     do {
       try FileManager.default.createDirectory(at: root, withIntermediateDirectories: true)
       if !editor { try GitRepository.create(at: root.path) }
-      for (path, content) in files(with: pipelines) {
+      for (path, content) in files(with: pipelines?.files ?? []) {
         let url = root.appendingPathComponent(path)
         let exists: Bool = FileManager.default.fileExists(atPath: url.path)
         guard
@@ -101,7 +105,7 @@ struct InitCommand: ParsableCommand {
       throw CommandFailure(.unknown, "can't set up '\(directory)': \(error)")
     }
     guard !editor else { return }
-    for text in pipelines.advice { print("\n" + text) }
+    for text in pipelines?.advice ?? [] { print("\n" + text) }
     let enter = directory == "." ? "" : "cd \(directory) && "
     if let nested: NestedStarter = NestedStarter(in: path) {
       return print(nested.advice(after: enter))
