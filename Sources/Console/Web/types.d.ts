@@ -18,6 +18,7 @@ type Diff = {
 type Counts = { added: number; changed: number; removed: number };
 type Place = { file: string; line: number; value?: Value; role?: string };
 type Finding = Place & {
+  code: string;
   message: string;
   hint?: string;
   column: number;
@@ -44,6 +45,8 @@ type Commit = {
   access?: string[];
   decisions?: { kind: string; by: string; time: string; reason?: string; step?: number }[];
   counts?: Counts;
+  values?: Change[];
+  moreKeys?: number;
   folder?: string;
   revertedBy?: string;
   rollout?: string;
@@ -251,7 +254,37 @@ type Attention = {
   count?: number;
 };
 type Issue = { cause: string; source?: string; prefixes?: string[]; message: string; detail?: string; fix: string };
-type Edit = { key: string; value?: string; copy?: string; shared?: string; reason?: string };
+type Assignment = { key: string; value?: string; copy?: string; unset?: string };
+type Edit = { assignments: Assignment[]; shared?: string; reason?: string; delete?: string };
+type Definition = {
+  key: string;
+  kind: 'boolean' | 'list' | 'other';
+  inheritedFrom?: string;
+  hasDefault: boolean;
+  reference?: string;
+  choices?: string[];
+};
+type Definitions = Map<string, Definition>;
+/** A key of an edit. `model` is the definition that its field follows, which may be that of a copied key. */
+type EditedKey = {
+  key: string;
+  source?: string;
+  isNew: boolean;
+  start: Value;
+  definition?: Definition;
+  model?: Definition;
+};
+type Field = { element: HTMLElement; hint?: string; read: () => string };
+type ServiceCell = {
+  environment: string;
+  path: string;
+  state: 'problem' | 'rollout' | 'healthy' | 'unknown';
+  instances: number;
+  change?: { revision: number; subject?: string; time?: string };
+  differences?: number;
+  baseline?: string;
+};
+type Overview = { rows: { name: string; cells: ServiceCell[] }[]; total: number; isComplete: boolean; next?: number };
 type Pulse = { revision: number; rights: string; states: string };
 type Status = {
   cluster: string;
@@ -295,6 +328,8 @@ type Answers = {
   source: { source: Source; sync?: Sync };
   rollout: RolloutPage;
   service: Service;
+  services: Overview;
+  definitions: Definition[];
   keys: KeyList;
   blame: KeyList;
   key: KeyPage;

@@ -12,7 +12,9 @@ from playwright.sync_api import Page, expect, sync_playwright
 CONSOLE = os.environ["CONSOLE"]
 # The limit only ends a scenario that would hang.
 PATIENCE = 1000 * int(os.environ.get("PATIENCE", "240"))
-LOOKS = {"": (1280, 800, "light"), "-dark": (1280, 800, "dark"), "-phone": (390, 844, "light")}
+LOOKS = {"": (1366, 768, "light"), "-dark": (1366, 768, "dark"), "-phone": (390, 844, "light")}
+if os.environ.get("PICTURES"):
+    LOOKS["-phone-dark"] = (390, 844, "dark")
 
 
 def shell(commands: str) -> str:

@@ -9,9 +9,7 @@ def check_page(page: Page, user: str, environments: list[str]) -> None:
     visit(page, "/keys/production/checkout/", "Sign in")
     sign_in(page, user, user + "pw")
     shows(page, "1 commit is waiting", "Move to the new region", "2 instances", "Canary for")
-    expect(page.locator(".blame thead th")).to_have_text(
-        ["Name", *environments, "Last change", "By"]
-    )
+    expect(page.locator(".blame thead th")).to_have_text(["Name", *environments, "Last change"])
     expect(page.locator(".blame tr", has_text="replicas").locator("mark").last).to_have_text("2")
     expect(page.locator(".blame tr", has_text="debug")).to_have_count(
         environments.count("development")
@@ -22,6 +20,11 @@ def check_page(page: Page, user: str, environments: list[str]) -> None:
     inspect(page, "service-" + user)
     page.locator(".recent tr", has_text="Scale up").get_by_role("link", name="Roll back").click()
     shows(page, "Rolling back changes 1 key")
+
+    visit(page, "/", "Services", "2 instances", "Rolling out")
+    expect(page.locator(".services thead th")).to_have_text(["Service", *environments])
+    assert ("search" in page.inner_text(".services")) == (user == "root")
+    inspect(page, "home-" + user)
 
 
 with opened() as tab:

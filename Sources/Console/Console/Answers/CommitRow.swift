@@ -39,6 +39,9 @@ struct CommitRow: Encodable, Sendable {
   var access: [String]?
   var decisions: [RolloutEvent]?
   var counts: ChangeCounts?
+  /// In a list: the first changed keys with their values, and the number of the others if it is known.
+  var values: [Viewer.ChangeRow]?
+  var moreKeys: Int?
   var folder: String?
   var revertedBy: CommitID?
   /// The way in which an applied commit came through its rollout, for people; nil if it was not staged.

@@ -169,7 +169,7 @@ extension Viewer {
     }
   }
 
-  private func rows(_ changes: [KeyChange], of difference: Difference, _ detail: Detail)
+  func rows(_ changes: [KeyChange], of difference: Difference, _ detail: Detail)
     async throws
     -> [ChangeRow]
   {

@@ -52,7 +52,7 @@ extension Viewer {
     }
   }
 
-  /// Answers `commits?source&author&path&result&since&until&after&limit`.
+  /// Answers `commits?source&author&path&result&since&until&after&limit&values`.
   func commits(_ query: Query) async throws -> CommitList {
     let since: Int64? = try query.time("since")?.lowerBound
     let until: Int64? = try query.time("until")?.upperBound
@@ -86,6 +86,7 @@ extension Viewer {
         (latest.flatMap { [$0.author, $0.mergedBy] } + [query["author"]]).compactMap(\.self)
       ).sorted()
         .fitting(10_000))
+    if query["values"] != nil { try await addValues(to: &search) }
     let fitting: [CommitRow] = try search.rows.fitting()
     list.next = fitting.count < search.rows.count ? fitting.last?.revision : search.next
     list.commits = try (end > now && search.path.isEmpty ? waiting.fitting(10_000) : []) + fitting
@@ -94,6 +95,30 @@ extension Viewer {
         "More commits may match: \(search.undecided) were compacted, and not all of their keys were recorded."
     }
     return list
+  }
+
+  /// Adds the values of the first keys that match the path, unless the store has compacted them.
+  private func addValues(to search: inout CommitSearch) async throws {
+    let entries: [Int64: AuditEntry] = try await records.entries(
+      at: Set(search.rows.compactMap(\.revision)))
+    for index in search.rows.indices where search.rows[index].result != .refused {
+      guard let revision: Int64 = search.rows[index].revision else { continue }
+      let entry: AuditEntry? = entries[revision].flatMap { knows($0.source) ? $0 : nil }
+      // The record of a large commit lists its first keys, so the store needn't be searched for all.
+      let listed: [KeyChange] = (entry?.changedKeys.listed ?? []).filter {
+        visible.contains($0.key) && search.path.matches($0.key)
+      }.map { KeyChange($0.key, existed: $0.kind != .added, exists: $0.kind != .removed) }
+      let stored: [KeyChange]? = entry == nil ? try await self.changes(at: revision) : nil
+      let changes: [KeyChange] = stored?.filter { search.path.matches($0.key) } ?? listed
+      let first: [KeyChange] = Array(changes.prefix(ConsoleLimits.listedValues))
+      let difference = Difference(
+        changes: first, from: revision - 1, to: .revision(revision), entry: entry)
+      search.rows[index].values = try await unlessCompacted {
+        try await rows(first, of: difference, .brief)
+      }
+      guard entry?.changedKeys.isComplete != false else { continue }
+      search.rows[index].moreKeys = changes.count - (search.rows[index].values?.count ?? 0)
+    }
   }
 
   /// Searches the audit trail, and the manual changes that a reconciler has noticed.

@@ -152,6 +152,8 @@ final class Routes: Sendable {
     case "changes": try await viewer.changes(query)
     case "prefixes": try await viewer.prefixes(query)
     case "service": try await viewer.service(query)
+    case "services": try await viewer.overview(query, health: health.withLock { $0 })
+    case "definitions": try await viewer.definitions(query)
     case "source": try await viewer.source(query, health.withLock { $0 })
     case "rollout": try await viewer.rollout(query)
     case "keys": try await viewer.level(query)

@@ -5,6 +5,13 @@ import { fill, h, problem } from './dom.js';
 import { finding, out } from './parts.js';
 import { short } from './words.js';
 
+/** The findings that the right person's merge resolves. */
+const MERGER_CODES = ['owner.denied', 'signature.missing'];
+
+/** @param {ChangeList} plan */
+const objections = ({ findings = [], merging }) =>
+  findings.filter(({ code }) => !(merging && MERGER_CODES.includes(code)));
+
 /**
  * Returns the commits that would come along, and the reconciler's objections.
  * @param {ChangeList} plan
@@ -23,9 +30,9 @@ export const verdict = (plan) => [
       ),
     ),
   ],
-  plan.findings?.length > 0 && [
+  objections(plan).length > 0 && [
     h('p.red', 'As it is, the reconciler would refuse this.'),
-    plan.findings.map((found) => finding(found)),
+    objections(plan).map((found) => finding(found)),
   ],
 ];
 
@@ -64,6 +71,11 @@ export function ways(plan, source, byHand) {
         button,
         result,
       ),
-    h('div', h('h2', opens ? 'Or from a clone' : 'From a clone'), byHand),
+    h(
+      'div',
+      h('h2', opens ? 'Or from a clone' : 'From a clone'),
+      !opens && plan.merging && h('p.dim', 'Only an owner or a trusted signer may commit this.'),
+      byHand,
+    ),
   );
 }

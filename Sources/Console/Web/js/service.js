@@ -4,18 +4,50 @@ import { get, queryText } from './api.js';
 import { consumerTable } from './consumers.js';
 import { h, icon } from './dom.js';
 import { byline, commitPage, issueText, keyPage, needsCard, staged, subjectLink, table } from './parts.js';
-import { beforeAfter, plainValue } from './values.js';
+import { changedValues, isEditable, plainValue } from './values.js';
 import { count } from './words.js';
 
 const RECENT_CHANGES = 5;
-const KEYS_OF_A_CHANGE = 3;
+/** Milliseconds for which the page waits for the repository, before it is shown without marks. */
+const MARKS_WAIT = 2000;
+
+/**
+ * Returns a function that gets the definitions under some prefixes. It asks again only when a source has moved.
+ * @returns {(paths: string[], status: Status) => Promise<Definitions>}
+ */
+export function definitionCache() {
+  let known = { facts: '', found: Promise.resolve(/** @type {Definitions} */ (new Map())) };
+  /** @param {string[]} paths */
+  async function load(paths) {
+    const rows = [];
+    // The repository serves one request at a time, and a user may lack the permission for it.
+    for (const path of paths) rows.push(...(await get('definitions', { path }).catch(() => [])));
+    return new Map(rows.map((row) => [row.key, row]));
+  }
+  return (paths, { sources }) => {
+    const facts = JSON.stringify([paths, sources.map(({ head }) => head?.revision)]);
+    const asked = sources.some(({ hasRepository }) => hasRepository) ? paths : [];
+    if (facts !== known.facts) known = { facts, found: load(asked) };
+    return Promise.race([known.found, new Promise((done) => setTimeout(done, MARKS_WAIT, new Map()))]);
+  };
+}
 
 /**
  * Returns a cell that links to the edit of its key. One that is not set offers the value of another key.
- * @type {(key: string, content: Child, copy?: string) => HTMLElement}
+ * @type {(key: string, content: Child, facts?: {copy?: string, value?: Value, definition?: Definition}) => HTMLElement}
  */
-export const editableCell = (key, content, copy) =>
-  h('td.value', h('a.edit', { href: `#/edit${queryText({ key, copy })}`, title: `Edit ${key}` }, content));
+export const editableCell = (key, content, { copy, value = '', definition } = {}) =>
+  h(
+    'td.value',
+    h(
+      'a.edit',
+      { href: `#/edit${queryText({ key, copy })}`, title: `Edit ${key}` },
+      content,
+      isEditable(value) && icon('pencil', 'editable'),
+    ),
+    definition?.inheritedFrom && h('span.tag', { title: `From ${definition.inheritedFrom}` }, 'inherited'),
+    definition?.reference && h('span.tag', { title: definition.reference }, 'reference'),
+  );
 
 /**
  * Returns the first of a key's counterparts in other environments that is set.
@@ -27,15 +59,18 @@ export const neighbor = (others, name) =>
 /**
  * Returns a key's cell for each other environment. A value that differs is marked.
  * @param {Environment[]} others @param {string} name @param {Value} own @param {string} ownKey
+ * @param {Definitions} [definitions]
  */
-export const otherValues = (others, name, own, ownKey) =>
+export const otherValues = (others, name, own, ownKey, definitions) =>
   others.map(({ path, rows, isComplete }) => {
     const row = rows.find((one) => one.path === name);
     if (!row && !isComplete) return h('td.dim', h('a', { href: keyPage(path + name) }, 'View'));
-    if (!row && own === undefined) return editableCell(path + name, h('span.dim', 'not set'), neighbor(others, name));
-    if (!row) return editableCell(path + name, h('mark', 'not set'), ownKey);
+    if (!row && own === undefined)
+      return editableCell(path + name, h('span.dim', 'not set'), { copy: neighbor(others, name) });
+    if (!row) return editableCell(path + name, h('mark', 'not set'), { copy: ownKey });
     const differs = JSON.stringify(row.value) !== JSON.stringify(own);
-    return editableCell(path + name, h('code', differs ? h('mark', plainValue(row.value)) : plainValue(row.value)));
+    const content = h('code', differs ? h('mark', plainValue(row.value)) : plainValue(row.value));
+    return editableCell(path + name, content, { value: row.value, definition: definitions?.get(path + name) });
   });
 
 /** @param {Service} service @param {string} path */
@@ -91,27 +126,9 @@ export const rollbackButton = (commit) =>
     ? h('span.dim', 'Rolled back')
     : h('a.button', { href: `${commitPage(commit)}/rollback` }, icon('back'), 'Roll back'));
 
-/**
- * Returns the first keys that a commit has changed under a path; nothing if its history was compacted.
- * @param {Commit} commit @param {string} path
- */
-async function effect({ revision }, path) {
-  /** @type {ChangeList} */
-  const found = await get('changes', { from: revision - 1, to: revision, under: path }).catch(() => null);
-  const rows = found?.rows?.slice(0, KEYS_OF_A_CHANGE) ?? [];
-  const rest = (found?.total ?? 0) - rows.length;
-  return [
-    rows.map((row) =>
-      h('p.small', h('code', row.key.slice(path.length)), ' ', beforeAfter(row.old, row.new, row.diff)),
-    ),
-    rest > 0 && h('p.small.dim', count(rest, rows.length ? 'more key' : 'key')),
-  ];
-}
-
 /** @param {Commit[]} commits @param {string} path */
-export async function recentChanges(commits, path) {
+export function recentChanges(commits, path) {
   const applied = commits.filter(({ result }) => result !== 'waiting' && result !== 'refused').slice(0, RECENT_CHANGES);
-  const effects = await Promise.all(applied.map((commit) => effect(commit, path)));
   return (
     applied.length > 0 &&
     h(
@@ -120,8 +137,13 @@ export async function recentChanges(commits, path) {
       table(
         'recent',
         ['Commit', 'By', 'Undo'],
-        applied.map((c, index) =>
-          h('tr', h('td', subjectLink(c), effects[index]), h('td.dim', byline(c)), h('td.nowrap', rollbackButton(c))),
+        applied.map((c) =>
+          h(
+            'tr',
+            h('td', subjectLink(c), changedValues(c, path)),
+            h('td.dim', byline(c)),
+            h('td.nowrap', rollbackButton(c)),
+          ),
         ),
       ),
       h('p.by', h('a', { href: `#/commits${queryText({ path })}` }, 'All changes')),

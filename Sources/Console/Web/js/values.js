@@ -115,3 +115,20 @@ export function beforeAfter(old, value, diff) {
     h('code.after', b),
   );
 }
+
+/**
+ * Returns the values that a commit of a list has changed.
+ * @param {Commit} commit @param {string} [under] a prefix that the keys are shown without
+ */
+export const changedValues = ({ values = [], moreKeys }, under = '') => [
+  values.map((row) =>
+    h(
+      'p.small.effect',
+      h('code', row.key.startsWith(under) ? row.key.slice(under.length) : row.key),
+      ' ',
+      beforeAfter(row.old, row.new, row.diff),
+      row.types && typeNote(row.types.new),
+    ),
+  ),
+  values.length > 0 && moreKeys !== 0 && h('p.small.dim', moreKeys ? count(moreKeys, 'more key') : 'More keys'),
+];

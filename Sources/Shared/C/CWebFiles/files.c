@@ -34,6 +34,12 @@ static const unsigned char js_diff_js[] = {
 static const unsigned char js_dom_js[] = {
 #embed "../../../Console/Web/js/dom.js"
 };
+static const unsigned char js_fields_js[] = {
+#embed "../../../Console/Web/js/fields.js"
+};
+static const unsigned char js_overview_js[] = {
+#embed "../../../Console/Web/js/overview.js"
+};
 static const unsigned char js_frame_js[] = {
 #embed "../../../Console/Web/js/frame.js"
 };
@@ -109,6 +115,8 @@ static const struct cwebfiles_file files[] = {
     {"js/service.js", js_service_js, sizeof js_service_js},
     {"js/diff.js", js_diff_js, sizeof js_diff_js},
     {"js/dom.js", js_dom_js, sizeof js_dom_js},
+    {"js/fields.js", js_fields_js, sizeof js_fields_js},
+    {"js/overview.js", js_overview_js, sizeof js_overview_js},
     {"js/frame.js", js_frame_js, sizeof js_frame_js},
     {"js/pages/cluster.js", js_pages_cluster_js, sizeof js_pages_cluster_js},
     {"js/pages/commit.js", js_pages_commit_js, sizeof js_pages_commit_js},

@@ -3,7 +3,11 @@
 import { exportPage, get, queryText } from '../api.js';
 import { all, h, icon, more } from '../dom.js';
 import { commitLink, commitPage, counts, firstFinding, merger, timeLabel } from '../parts.js';
+import { changedValues } from '../values.js';
 import { count, day, hour, number, short, timeAgo, zone } from '../words.js';
+
+/** @param {Query} wanted */
+const load = (wanted) => get('commits', { ...wanted, values: 1 });
 
 /** @param {Commit} c @param {boolean} isNewest true for the newest refusal, whose finding is unfolded */
 function entry(c, isNewest) {
@@ -29,6 +33,7 @@ function entry(c, isNewest) {
         'p.small.dim',
         facts.filter(Boolean).map((fact, index) => [index > 0 && ' · ', fact]),
       ),
+      changedValues(c, c.folder),
       c.findings?.[0] &&
         (isNewest ? firstFinding(c) : h('details.rest', h('summary', c.findings[0].message), firstFinding(c))),
     ),
@@ -54,8 +59,7 @@ function days(page, wanted, lastDay = '') {
   return [
     parts,
     page.note && h('p.dim', page.note),
-    page.next > 0 &&
-      more('Show older', async () => days(await get('commits', { ...wanted, after: page.next }), wanted, today)),
+    page.next > 0 && more('Show older', async () => days(await load({ ...wanted, after: page.next }), wanted, today)),
   ];
 }
 
@@ -158,10 +162,8 @@ function timeline(found, wanted) {
 /** @type {Page} */
 export async function commits({ query, status, live }) {
   const wanted = Object.fromEntries(query);
-  const first = await get('commits', wanted);
+  const first = await load(wanted);
   // A search by path reads the keys of many commits, so it is not repeated.
-  const list = await live(async (now) =>
-    timeline(now === status || wanted.path ? first : await get('commits', wanted), wanted),
-  );
+  const list = await live(async (now) => timeline(now === status || wanted.path ? first : await load(wanted), wanted));
   return [h('header.page', h('h1', 'Commits')), filters(first, wanted), list];
 }

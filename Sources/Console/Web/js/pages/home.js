@@ -2,7 +2,8 @@
 
 import { get } from '../api.js';
 import { consumerTable } from '../consumers.js';
-import { command, h, icon } from '../dom.js';
+import { command, h, icon, problem } from '../dom.js';
+import { services } from '../overview.js';
 import {
   byline,
   commitLink,
@@ -138,7 +139,10 @@ function sources(status) {
 
 /** @param {Status} status */
 async function draw(status) {
-  const { commits } = await get('commits', { result: 'applied', limit: 7 });
+  const [{ commits }, overview] = await Promise.all([
+    get('commits', { result: 'applied', limit: 7 }),
+    services().catch(problem),
+  ]);
   const { headline, issues, unchecked } = status.report;
   const desk = [
     ...issues.filter((issue) => needsCard(issue, status.sources)).map((issue) => card(issue, status)),
@@ -155,7 +159,7 @@ async function draw(status) {
     ),
     h(
       '.columns',
-      h('div', desk.length > 0 && h('ol.desk', desk), h('section', h('h2', 'Sources'), sources(status))),
+      h('div', desk.length > 0 && h('ol.desk', desk), overview, h('section', h('h2', 'Sources'), sources(status))),
       h(
         'div',
         h(

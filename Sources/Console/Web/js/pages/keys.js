@@ -6,6 +6,7 @@ import { all, copyButton, h, icon, more } from '../dom.js';
 import { byline, keyPage, placeLink, subjectLink, table } from '../parts.js';
 import {
   comparisons,
+  definitionCache,
   editableCell,
   instances,
   neighbor,
@@ -71,17 +72,18 @@ function withMissing({ rows, total }, under, others) {
   return [...rows, ...[...paths].sort().map((path) => ({ path }))];
 }
 
-/** @type {(row: KeyRow, at: number, neighbor?: string) => Child} */
-function ownValue({ path, commit, value }, at, neighbor) {
-  if (!commit) return editableCell(path, h('mark', 'not set'), neighbor);
-  return at ? h('td.value', h('code', plainValue(value))) : editableCell(path, h('code', plainValue(value)));
+/** @type {(row: KeyRow, at: number, neighbor?: string, definition?: Definition) => Child} */
+function ownValue({ path, commit, value }, at, neighbor, definition) {
+  if (!commit) return editableCell(path, h('mark', 'not set'), { copy: neighbor });
+  const content = h('code', plainValue(value));
+  return at ? h('td.value', content) : editableCell(path, content, { value, definition });
 }
 
-/** @type {(found: KeyList, under: string, at: number, service?: Partial<Service>) => Child} */
-const listing = (found, under, at, { environment = 'Value', others = [] } = {}) => [
+/** @type {(found: KeyList, under: string, at: number, service?: Partial<Service>, marks?: Definitions) => Child} */
+const listing = (found, under, at, { environment = 'Value', others = [] } = {}, marks = new Map()) => [
   table(
     'blame',
-    ['Name', environment, ...others.map(({ name }) => name), 'Last change', 'By'],
+    ['Name', environment, ...others.map(({ name }) => name), 'Last change'],
     withMissing(found, under, others).map((row) =>
       h(
         'tr',
@@ -94,35 +96,35 @@ const listing = (found, under, at, { environment = 'Value', others = [] } = {}) 
           ),
         ),
         row.keys
-          ? h('td.num.dim', { colspan: 3 + others.length }, count(row.keys, 'key'))
+          ? h('td.num.dim', { colspan: 2 + others.length }, count(row.keys, 'key'))
           : [
-              ownValue(row, at, neighbor(others, row.path.slice(under.length))),
-              otherValues(others, row.path.slice(under.length), row.value, row.path),
-              h('td', row.commit && subjectLink(row.commit)),
-              h('td.dim', row.commit && byline(row.commit)),
+              ownValue(row, at, neighbor(others, row.path.slice(under.length)), marks.get(row.path)),
+              otherValues(others, row.path.slice(under.length), row.value, row.path, marks),
+              h('td.last', row.commit && [subjectLink(row.commit), h('p.small.dim', byline(row.commit))]),
             ],
       ),
     ),
   ),
   found.next &&
     more('Show more', async () =>
-      listing(await get('blame', { under, at, after: found.next }), under, at, { environment, others }),
+      listing(await get('blame', { under, at, after: found.next }), under, at, { environment, others }, marks),
     ),
 ];
 
-/** @type {(under: string, at: number, status: Status) => Promise<Child>} */
-async function folderView(under, at, status) {
+/** @type {(under: string, at: number, status: Status, define: ReturnType<definitionCache>) => Promise<Child>} */
+async function folderView(under, at, status, define) {
   const isService = !at && under.length > 1;
   const [found, service] = await Promise.all([
     get('blame', { under, at }),
     isService ? get('service', { path: under }) : undefined,
   ]);
+  const marks = service && (await define([under, ...service.others.map(({ path }) => path)], status));
   return h(
     'div',
     heading(under, at, h('p.dim', count(found.total, 'key'), service && comparisons(service, under))),
     service && waiting(service, under, status),
     found.total
-      ? h('.sideways', listing(found, under, at, service))
+      ? h('.sideways', listing(found, under, at, service, marks))
       : h('.empty', h('h2', 'No keys'), h('p.dim', 'This prefix has no keys that you can read.')),
     service && instances(service),
   );
@@ -243,12 +245,13 @@ export async function keys(visit) {
   const { query, status, live } = visit;
   const [path, at] = [visit.part || status.root, Number(query.get('at')) || null];
   const wasInTree = Boolean(document.activeElement.closest('.tree'));
-  const draw = (now = status) => (/(^|\/)$/.test(path) ? folderView(path, at, now) : keyView(path, at, now));
+  const define = definitionCache();
+  const draw = (now = status) => (/(^|\/)$/.test(path) ? folderView(path, at, now, define) : keyView(path, at, now));
   // A search by path reads many commits, so it is repeated only when a source has moved.
   let recent = { heads: '', commits: /** @type {Commit[]} */ ([]) };
   const drawChanges = async (now = status) => {
     const heads = JSON.stringify(now.sources.map(({ head, state }) => [head?.revision, state]));
-    if (heads !== recent.heads) recent = { heads, commits: (await get('commits', { path })).commits };
+    if (heads !== recent.heads) recent = { heads, commits: (await get('commits', { path, values: 1 })).commits };
     return recentChanges(recent.commits, path);
   };
   const [side, content, changes] = await Promise.all([

@@ -1,0 +1,194 @@
+import RecordModel
+import Records
+import StoreModel
+
+extension Viewer {
+  /// A page of the services by environment.
+  struct Overview: Encodable {
+    struct Row: Encodable {
+      let name: String
+      let cells: [Cell]
+    }
+
+    struct Cell: Encodable {
+      enum State: String, Encodable { case problem, rollout, healthy, unknown }
+
+      let environment: String
+      let path: String
+      let state: State
+      let instances: Int
+      var change: LastChange?
+      /// The keys whose values differ from `baseline`; nil if they can't be compared. Secrets count as equal.
+      var differences: Int?
+      /// The environment to compare with; nil in that one's own cell, which counts the differences from any other.
+      var baseline: String?
+    }
+
+    struct LastChange: Encodable {
+      let revision: Int64
+      let subject: String?
+      let time: String?
+    }
+
+    var rows: [Row] = []
+    /// The number of all services.
+    let total: Int
+    /// False if the search for services has ended at its limit.
+    let isComplete: Bool
+    /// The value of `after` for the next page; nil on the last one.
+    var next: Int?
+  }
+
+  /// The facts that all cells of a page share.
+  private struct Surroundings {
+    let consumers: [[ConsumerRecord]]
+    let problems: [String]
+    /// The keys that the latest commits have deleted, newest first. A deletion leaves no revision in the keys.
+    let deletions: [(key: KeyBytes, revision: Int64)]
+  }
+
+  /// Answers `services?after`.
+  func overview(_ query: Query, health: HealthTable) async throws -> Overview {
+    let (places, isComplete) = try await servicePlaces()
+    let services: [[ServicePlace]] = Dictionary(grouping: places, by: \.service)
+      .sorted { $0.key < $1.key }.map(\.value)
+    let start: Int = min(try query.number("after") ?? 0, services.count)
+    let surroundings: Surroundings = try await surroundings(health: health)
+    var page = Overview(total: services.count, isComplete: isComplete)
+    var budget: Int = ConsoleLimits.scannedKeys
+    for service in services[start...].prefix(ConsoleLimits.services) where budget > 0 {
+      let ordered: [ServicePlace] =
+        service.filter(\.isProduction) + service.filter { !$0.isProduction }
+      page.rows.append(
+        try await row(
+          of: Array(ordered.prefix(ConsoleLimits.environments)), in: surroundings, budget: &budget))
+    }
+    page.rows = try page.rows.fitting()
+    page.next = start + page.rows.count < services.count ? start + page.rows.count : nil
+    return page
+  }
+
+  private func place(of item: StoredItem) -> ServicePlace? {
+    ServicePlace(
+      of: item.key.text, sourcePrefix: ledger.source(of: item.key)?.prefix ?? "/",
+      isDocument: item.content.bytes.first == UInt8(ascii: "{"))
+  }
+
+  /// Finds the services among the visible keys. It skips the rest of a service's prefix after each read.
+  private func servicePlaces() async throws -> (places: [ServicePlace], isComplete: Bool) {
+    var found: [ServicePlace] = []
+    var seen: Set<ServicePlace> = []
+    var rest: KeySpan? = .all
+    for _ in 0..<ConsoleLimits.serviceCells where found.count < ConsoleLimits.serviceCells {
+      guard let span: KeySpan = rest else { break }
+      try Task.checkCancellation()
+      let page: [StoredItem] = try await items(in: span, at: now, limit: ConsoleLimits.surveyedKeys)
+      let places: [ServicePlace?] = page.map(place)
+      found += places.compactMap(\.self).filter { seen.insert($0).inserted }
+      guard page.count == ConsoleLimits.surveyedKeys, let last: StoredItem = page.last else {
+        return (found, true)
+      }
+      let done: KeySpan? = places[places.count - 1].flatMap { place in
+        place.isFlat ? nil : Self.span(of: place.path)
+      }
+      // A key that is no UTF-8 lies outside the span of its path.
+      rest = (done?.contains(last.key) == true ? done?.end : last.key + [0]).map {
+        KeySpan(from: $0, to: nil)
+      }
+    }
+    return (found, rest == nil)
+  }
+
+  private func surroundings(health: HealthTable) async throws -> Surroundings {
+    let report: HealthReport = try await report(health)
+    let latest: [AuditEntry] = try await entries(
+      .older, than: now + 1, count: ConsoleLimits.nearbyEntries)
+    return Surroundings(
+      consumers: Array(
+        Dictionary(grouping: (report.consumers ?? []).filter(\.counts)) { $0.key ?? $0.prefix }
+          .values),
+      problems: report.problems.flatMap { $0.prefixes ?? [] },
+      deletions: latest.flatMap { entry in
+        entry.changedKeys.listed.filter { $0.kind == .removed && visible.contains($0.key) }.map {
+          (key: $0.key, revision: entry.revision)
+        }
+      })
+  }
+
+  /// - Parameter places: those of one service. The first is the baseline.
+  private func row(of places: [ServicePlace], in surroundings: Surroundings, budget: inout Int)
+    async throws -> Overview.Row
+  {
+    var cells: [Overview.Cell] = []
+    var values: [[KeyBytes: StoredItem.Content]?] = []
+    for place in places {
+      let span: KeySpan = Self.span(of: place.path)
+      let all: [StoredItem] = try await items(in: span, at: now, limit: ConsoleLimits.matches + 1)
+      budget -= all.count
+      let own: [StoredItem] = all.filter { !place.isFlat || self.place(of: $0) == place }
+      let isWhole: Bool = all.count <= ConsoleLimits.matches
+      var cell: Overview.Cell = cell(at: place, in: surroundings)
+      let deletion: Int64? = surroundings.deletions.first {
+        !place.isFlat && span.contains($0.key)
+      }?
+      .revision
+      if isWhole, let revision: Int64 = (own.map(\.modRevision) + [deletion ?? 0]).max() {
+        cell.change = try await lastChange(at: revision)
+      }
+      cells.append(cell)
+      // A prefix that is only partly readable would seem to lack keys.
+      values.append(
+        isWhole && visible.covers(span)
+          ? Dictionary(own.map { (Array($0.key.dropFirst(span.start.count)), $0.content) }) { $1 }
+          : nil)
+    }
+    var differing: Set<KeyBytes> = []
+    for index in cells.indices.dropFirst() {
+      guard let baseline = values[0], let own = values[index] else { continue }
+      let names: Set<KeyBytes> = Set(baseline.keys).union(own.keys).filter {
+        baseline[$0] != own[$0]
+      }
+      differing.formUnion(names)
+      cells[index].differences = names.count
+      cells[index].baseline = places[0].environment
+      cells[0].differences = differing.count
+    }
+    return Overview.Row(name: places[0].service, cells: cells)
+  }
+
+  private func cell(at place: ServicePlace, in surroundings: Surroundings) -> Overview.Cell {
+    let span: KeySpan = Self.span(of: place.path)
+    func overlaps(_ prefix: String) -> Bool {
+      (place.path + "/").hasPrefix(prefix) || !place.isFlat && span.contains(Array(prefix.utf8))
+    }
+    // A consumer of a wider prefix, such as a backup, is no evidence that this service runs.
+    let own: [[ConsumerRecord]] = surroundings.consumers.filter { group in
+      [group[0].prefix, group[0].key].contains(place.path)
+        || !place.isFlat && span.contains(Array(group[0].prefix.utf8))
+    }
+    let instances: Int = ConsumerRecord.countInstances(of: own.flatMap(\.self))
+    let source: Ledger.Source? = ledger.source(of: span.start).flatMap { knows($0.name) ? $0 : nil }
+    let rollout: RolloutRecord? = source?.status.rollout?.record
+    let isStaged: Bool = rollout?.commits.flatMap(\.folders).contains(where: overlaps) == true
+    let isStuck: Bool = isStaged && (rollout?.phase == .failed || rollout?.phase == .stalled)
+    let state: Overview.Cell.State =
+      if isStuck || surroundings.problems.contains(where: overlaps) {
+        .problem
+      } else if instances == 0 {
+        .unknown
+      } else {
+        isStaged ? .rollout : .healthy
+      }
+    return Overview.Cell(
+      environment: place.environment, path: place.path, state: state, instances: instances)
+  }
+
+  private func lastChange(at revision: Int64) async throws -> Overview.LastChange {
+    let row: CommitRow? = try await records.entries(at: [revision])[revision].flatMap {
+      knows($0.source) ? CommitRow($0) : nil
+    }
+    return Overview.LastChange(
+      revision: revision, subject: row.map { oneLine($0.subject, bytes: ConsoleLimits.briefBytes) },
+      time: row?.time)
+  }
+}
