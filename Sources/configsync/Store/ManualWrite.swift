@@ -6,7 +6,7 @@ import StoreModel
 
 /// Asks the person at a terminal before `put` or `del` touches a key that a source publishes.
 ///
-/// - Parameter command: the command that edits the repository instead.
+/// - Parameter command: the quoted command that edits the repository instead.
 /// - Returns: true if it has asked.
 /// - Throws: `CommandFailure` if the person declines.
 @discardableResult
@@ -34,7 +34,7 @@ func confirmManualWrite(to range: ClientRange, in cluster: ClusterOptions, inste
     : "Services get a manual change at once, and the reconciler may revert it"
   try Confirmation(
     warning:
-      "source '\(managed.source)' manages '\(managed.key)'. \(consequence). To edit the repository, use 'configsync \(command)'",
+      "source '\(managed.source)' manages '\(managed.key)'. \(consequence). To edit the repository, use \(command)",
     question: "Change the live store anyway"
   ).ask()
   return true

@@ -29,7 +29,7 @@ struct PutCommand: AsyncParsableCommand {
     try refuseReserved(.key(Array(key.utf8)))
     let (key, lease) = (Array(key.utf8), try lease.map(leaseID) ?? 0)
     let hasAsked: Bool = try await confirmManualWrite(
-      to: .key(key), in: cluster, instead: "set KEY VALUE")
+      to: .key(key), in: cluster, instead: "'configsync set KEY VALUE'")
     let (revision, owner) = try await cluster.withClient { client in
       let revision = try await client.put(key, bytes, lease: lease)
       // A user who may not read the records has no source to be told of.
@@ -72,7 +72,7 @@ struct DelCommand: AsyncParsableCommand {
       try refuseReserved(prefix ? .prefix(bytes) : .key(bytes))
     }
     try await confirmManualWrite(
-      to: prefix ? .prefix(bytes) : .key(bytes), in: cluster, instead: "unset KEY")
+      to: prefix ? .prefix(bytes) : .key(bytes), in: cluster, instead: "'configsync unset KEY'")
     let count = try await cluster.withClient { [prefix] client in
       try await client.delete(prefix ? .prefix(bytes) : .key(bytes))
     }

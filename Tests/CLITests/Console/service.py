@@ -23,7 +23,8 @@ def check_page(page: Page, user: str, environments: list[str]) -> None:
 
     visit(page, "/", "Services", "2 instances", "Rolling out")
     expect(page.locator(".services thead th")).to_have_text(["Service", *environments])
-    assert ("search" in page.inner_text(".services")) == (user == "root")
+    names = ["checkout", "search"] if user == "root" else ["checkout"]
+    expect(page.locator(".services tbody th")).to_have_text(names)
     inspect(page, "home-" + user)
 
 
