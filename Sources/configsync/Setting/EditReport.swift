@@ -67,12 +67,13 @@ struct EditReport {
   /// The warnings that the edit adds.
   private var warnings: [String] {
     addedWarnings.map { warning in
-      let isAskedFor: Bool =
-        !edit.unsetKeys.isEmpty && [.layerRemoved, .composeRemoved].contains(warning.code)
       let hint: String? =
-        isAskedFor
-        ? "for CI to accept that, the commit's title needs '[allow-prune]', which --allow-prune adds"
-        : warning.hint
+        switch edit.unsetKeys.isEmpty ? nil : warning.code {
+        case .composeRemoved?: "the commit is refused unless its title has '[allow-prune]'"
+        case .layerRemoved?:
+          "'validate --strict' fails unless the commit's title has '[allow-prune]', which --allow-prune adds"
+        default: warning.hint
+        }
       return "\(text(of: warning.span)): \(warning.message) [\(warning.code.rawValue)]"
         + (hint.map { "; " + $0 } ?? "")
     }

@@ -97,14 +97,19 @@ struct KeyEditor {
     let judged = try await JudgedTree(workingTreeOf: repository, edited: edit.tree, cache)
     try check(judged.compilation, of: edit, in: repository)
     // A working tree has no message that could give consent, so these guards only warn here.
-    if !edit.unsetKeys.isEmpty, !message.allowsPrune {
-      report.addedWarnings += judged.compilation.diagnostics.filter {
-        Self.pruneCodes.contains($0.code)
+    let guards: [Diagnostic] = judged.compilation.diagnostics.filter {
+      !edit.unsetKeys.isEmpty && Self.pruneCodes.contains($0.code)
+    }
+    if !message.allowsPrune {
+      report.addedWarnings.removeAll { warning in
+        warning.code == .layerRemoved && guards.contains { $0.span.file == warning.span.file }
       }
+      report.addedWarnings += guards
     }
     if !dryRun { try repository.write(files: edit.files, of: edit.tree, replacing: tree) }
     report.printChanges()
-    let consent: String = message.allowsPrune ? ", with '[allow-prune]' in the title," : ""
+    let consent: String =
+      message.allowsPrune || !guards.isEmpty ? ", with '[allow-prune]' in the title," : ""
     try report.finish(
       dryRun
         ? "dry run: nothing was changed"

@@ -37,6 +37,8 @@ prints_nothing git status --porcelain
 
 says 0 'staging/api.yaml has no values left' configsync unset staging/api/timeout
 same "$(git status --porcelain)" ' D staging/api.yaml'
+says 0 "with '[allow-prune]' in the title" configsync unset qa/api/timeout
+same "$(grep -c 'qa/api.yaml:1: removing this layer' "$work/commands.log")" 1
 git checkout -q .
 
 git init -q --bare -b main "$work/origin.git"
