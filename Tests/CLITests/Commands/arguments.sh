@@ -62,6 +62,6 @@ ends acme 0 TERM
 says 0 "switches it to 'draft'" apply --source acme
 ends waiting 0
 
-(($(configsync --help | grep -c '^  [a-z]*  ') == 20))
+(($(configsync --help | grep -c '^  [a-z]*  ') == 21))
 says 0 move-leader configsync help --all
 same "$(configsync dev --help | grep -m 1 '^[A-Z]*:$')" OPTIONS:
