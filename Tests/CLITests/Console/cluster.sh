@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: chromium gitea python:browser
 # Three members with permissions, a reconciler, two consumers and a real Gitea, for screens.py.
 # shellcheck source=Tests/CLITests/Console/console.sh

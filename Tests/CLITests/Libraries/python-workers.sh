@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# tier: integration
+# tier: slow
 # needs: python:workers
 # Under gunicorn with gevent, uvicorn, uWSGI and Celery, every worker gets each commit, and none leaves a silent instance.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
