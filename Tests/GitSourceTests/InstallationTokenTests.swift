@@ -32,6 +32,15 @@ struct InstallationTokenTests {
     #expect(await token(at: 3600, next: nil) == nil)
   }
 
+  @Test func onlyANewTokenMayStillBeReplicating() async {
+    #expect(await token(at: 100, next: "a") == "a")
+    #expect(await tokens.isReplicating("a", now: 100))
+    #expect(await tokens.isReplicating("a", now: 105))
+    #expect(await !tokens.isReplicating("a", now: 106))
+    #expect(await !tokens.isReplicating("a", now: 99))
+    #expect(await !tokens.isReplicating("another", now: 100))
+  }
+
   @Test func aRefusedTokenIsRenewedAtOnce() async {
     #expect(await token(at: 0, next: "a") == "a")
     await tokens.forget("another")

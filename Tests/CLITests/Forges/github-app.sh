@@ -14,13 +14,13 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 2 -su
 # GitHub's keys have the format PKCS #1.
 for name in app other; do openssl genrsa -traditional -out "$work/$name.pem" 2048; done
 openssl rsa -in "$work/app.pem" -pubout -out "$home/app.pub" 2>/dev/null
-install_app() { echo "{\"permissions\": {$1}, \"seconds\": $2}" >"$home/next.json" && mv "$home"/{next,installation}.json; } # PERMISSIONS SECONDS
+install_app() { echo "{\"permissions\": {$1}, \"seconds\": $2, \"lag\": ${3:-0}}" >"$home/next.json" && mv "$home"/{next,installation}.json; } # PERMISSIONS SECONDS [LAG]
 all='"contents": "write", "statuses": "write", "pull_requests": "write"'
 install_app '"statuses": "write"' 16
 background github "$(python_of browser)" -B "$project/Tests/CLITests/Forges/github_app.py" "${ports[2]}" "$home"
 eventually curl -s --cacert "$home/tls.pem" "$github"
 push_size() { echo "size: $1" >prod.yaml && commit && git push -q origin main; }
-goes_live() { push_size "$1" && eventually has /prod/size "$1" && logs github "200 POST /api/v3/repos/acme/config/statuses/$(git rev-parse HEAD)"; }
+goes_live() { push_size "$1" && eventually has /prod/size "$1" && logs github "201 POST /api/v3/repos/acme/config/statuses/$(git rev-parse HEAD)"; }
 push_size 1
 
 cat >"$work/run.yaml" <<END
@@ -51,20 +51,29 @@ install_app "$all" 16
 background run "$program" run --config "$work/run.yaml" --log-level trace
 goes_live 2
 count() { grep -c "$1" "$work/github.log"; }
-has_renewed_often() { (($(count '^200 POST .*/access_tokens') >= 10)); }
+has_renewed_often() { (($(count '^201 POST .*/access_tokens') >= 10)); }
 eventually has_renewed_often
 install_app "$all" 3600
 goes_live 3
 (($(count /info/refs) > $(count /access_tokens)))
-says 1 '' grep -v ^200 "$work/github.log"
+says 1 '' grep -v '^20[01]' "$work/github.log"
 
-# A revoked token is replaced at once.
+# A revoked token is replaced.
 curl -fs --cacert "$home/tls.pem" -X POST "$github/revoke"
 goes_live 4
 
 says 0 https://github.example/pull/1 post pull-requests "$(ask 'changes?to=edit:/prod/size&value=5' | jq '{source: "acme", proposal}')"
 (cd "$work" && says 0 https://github.example/pull/1 as_app app.pem set prod/size 6 --pull-request github)
 same "$(git ls-remote --heads origin | wc -l)" 3
+
+# A new token is retried until GitHub has replicated it, for Git and for the API.
+for status in 401 403; do
+  install_app "$all" 3600 $status
+  (cd "$work" && says 0 https://github.example/pull/1 as_app app.pem set prod/size $status --pull-request github)
+  logs github "$status POST /api/v3/repos/acme/config/pulls not replicated"
+done
+logs github '401 GET /acme/config.git/info/refs not replicated'
+
 says 1 '' grep 'lacks\|expired' "$work/github.log"
 says 1 '' grep -r 'ghs_canary\|eyJ[A-Za-z0-9_-]*\.eyJ' "$work"/{*.log,home,data}
 

@@ -4,6 +4,7 @@ usage: github_app.py PORT DIRECTORY
 
 DIRECTORY has tls.pem, tls.key, the app's public key app.pub, and git/acme/config.git. Its file
 installation.json has the `permissions` of the installation and the `seconds` that a token lasts.
+With `lag`, that status refuses a token's first use, as if it had not replicated yet.
 Each request is logged as a line with its status, and each refusal with its reason.
 """
 
@@ -25,6 +26,7 @@ APP_ID = "Iv23test"
 JWT_SECONDS = 600
 REPOSITORY = "/api/v3/repos/acme/config/"
 tokens: dict[str, tuple[dict[str, str], float]] = {}
+lagging: dict[str, int] = {}
 
 
 class RefusalError(Exception):
@@ -57,6 +59,7 @@ def issue(request: dict[str, Any]) -> dict[str, str]:
         raise RefusalError(422, "the permissions are not granted")
     token, expiry = "ghs_canary" + secrets.token_hex(), int(time.time()) + installation["seconds"]
     tokens[token] = (wanted, expiry)
+    lagging[token] = installation["lag"]
     return {"token": token, "expires_at": time.strftime("%FT%TZ", time.gmtime(expiry))}
 
 
@@ -64,6 +67,8 @@ def require(token: str, name: str, level: str) -> None:
     """Accepts only an unexpired token with a permission."""
     if token not in tokens:
         raise RefusalError(401, "unknown token")
+    if status := lagging.pop(token, 0):
+        raise RefusalError(401 if name == "contents" else status, "not replicated")
     if tokens[token][1] < time.time():
         raise RefusalError(401, "expired token")
     if not allows(tokens[token][0], name, level):
@@ -128,6 +133,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 kind, content = self.git(credentials, body)
             else:
                 content = json.dumps(call(self.command, path, credentials, body)).encode()
+                status = 201 if self.command == "POST" else 200
         except RefusalError as refusal:
             status, reason = refusal.args
             content = json.dumps({"message": reason}).encode()

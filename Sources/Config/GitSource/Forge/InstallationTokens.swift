@@ -6,12 +6,14 @@ import OutboundHTTP
 struct InstallationToken: Sendable {
   let value: String
   /// Seconds since 1970, by this machine's clock.
+  let issued: Int64
   let renewal: Int64
   let expiry: Int64
 
   /// Schedules the renewal for half the lifetime, so that a long fetch or an outage doesn't outlast the token.
   init(_ value: String, lifetime: Int64, now: Int64) {
     self.value = value
+    issued = now
     renewal = now + lifetime / 2
     expiry = now + lifetime
   }
@@ -36,6 +38,9 @@ actor InstallationTokens {
   }
 
   static let shared: InstallationTokens = .init()
+  /// GitHub may refuse a new token with 401 or 403 until it has replicated (octokit/auth-app.js, issues 65 and 589).
+  private static let replicationSeconds: Int64 = 6
+  private static let retryDelay: Duration = .seconds(1)
 
   private var tokens: [Scope: InstallationToken] = [:]
 
@@ -54,6 +59,22 @@ actor InstallationTokens {
       guard let known, now < known.expiry else { throw error }
       return known.value
     }
+  }
+
+  /// Returns true if GitHub may not know the token everywhere yet. A replacement would have the same problem.
+  func isReplicating(_ value: String, now: Int64) -> Bool {
+    tokens.values.contains {
+      $0.value == value && (0..<Self.replicationSeconds).contains(now - $0.issued)
+    }
+  }
+
+  /// Handles a refusal of a token. Returns true, after a pause, if the request should be repeated with that token.
+  func waitToRetry(with value: String, isUnauthorized: Bool) async -> Bool {
+    guard isReplicating(value, now: Int64(Date().timeIntervalSince1970)) else {
+      if isUnauthorized { forget(value) }
+      return false
+    }
+    return (try? await Task.sleep(for: Self.retryDelay)) != nil
   }
 
   /// Drops a token that GitHub has refused, so that the next use gets a new one, or the reason why there is none.

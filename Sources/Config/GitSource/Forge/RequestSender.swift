@@ -91,19 +91,30 @@ public final class RequestSender: Sendable {
   ) async throws(OutboundFailure) -> OutboundResponse {
     var request = request
     for _ in 0..<redirections {
-      let response: OutboundResponse = try await client.send(request)
-      if response.status == 401,
-        let header: String = request.headers.first(where: { $0.0 == "Authorization" })?.1
-      {
-        await InstallationTokens.shared.forget(String(header.trimmingPrefix("Bearer ")))
-      }
+      let response: OutboundResponse = try await sendAwaitingToken(request, from: client)
       guard [301, 302, 307, 308].contains(response.status),
         let location = response.header("Location"),
         let next = sameHost(location, as: request.url.absoluteString), let url = URL(string: next)
       else { return response }
       request.url = url
     }
-    return try await client.send(request)
+    return try await sendAwaitingToken(request, from: client)
+  }
+
+  /// Sends the request, and repeats it while GitHub refuses an app's token that was only just issued.
+  private static func sendAwaitingToken(
+    _ request: OutboundRequest, from client: OutboundClient
+  ) async throws(OutboundFailure) -> OutboundResponse {
+    while true {
+      let response: OutboundResponse = try await client.send(request)
+      let isRateLimit: Bool =
+        response.header("Retry-After") != nil || response.header("x-ratelimit-remaining") == "0"
+      guard response.status == 401 || response.status == 403 && !isRateLimit,
+        let header: String = request.headers.first(where: { $0.0 == "Authorization" })?.1,
+        await InstallationTokens.shared.waitToRetry(
+          with: String(header.trimmingPrefix("Bearer ")), isUnauthorized: response.status == 401)
+      else { return response }
+    }
   }
 
   /// Returns the absolute URL of a redirection; nil if it leads to another host, port or scheme. A

@@ -50,9 +50,11 @@ extension GitMirror {
     followingRename arguments: [String], for purpose: String, _ client: Client,
     in target: GitRepository
   ) async throws -> ChildProgram.Outcome {
-    let outcome: ChildProgram.Outcome = try await git(arguments, for: purpose, client, in: target)
-    if let token: String = client.appToken, FetchFailure.isUnauthorized(outcome.errorText) {
-      await InstallationTokens.shared.forget(token)
+    var outcome: ChildProgram.Outcome = try await git(arguments, for: purpose, client, in: target)
+    while let token: String = client.appToken, FetchFailure.isUnauthorized(outcome.errorText),
+      await InstallationTokens.shared.waitToRetry(with: token, isUnauthorized: true)
+    {
+      outcome = try await git(arguments, for: purpose, client, in: target)
     }
     guard outcome.code != 0, GitMirror.isRedirected(outcome),
       let url: String = try await redirection(client, in: target)
