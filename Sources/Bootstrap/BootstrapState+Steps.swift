@@ -47,10 +47,7 @@ extension BootstrapState {
       let flags: String = (only ?? ["/"]).map { "--only " + $0.shellWord }.joined(separator: " ")
       steps.append("configsync source set \(source) --context \(name) \(flags) --reason TEXT")
     }
-    let retired: [BootstrapHost] = (previous.relays ?? []).filter {
-      relays?.map(\.address).contains($0.address) != true
-    }
-    if !retired.isEmpty { steps.append(loop(retired, "systemctl disable --now configsync-relay")) }
+    steps += relayRetirement(after: previous)
     steps.append(running("install", in: root))
     let hasOtherHosts: Bool = formerHosts != nil
     if phase == .running, reconcilerFile != previous.reconcilerFile || hasOtherHosts {
@@ -76,7 +73,9 @@ extension BootstrapState {
     let replaced: [BootstrapHost] = (previous.departingHosts + previous.hosts).filter {
       !hosts.map(\.address).contains($0.address)
     }
-    return (replaced.isEmpty ? [] : [retirement(of: replaced) + "  # unless they are gone"]) + [
+    let retirements: [String] =
+      (replaced.isEmpty ? [] : [retirement(of: replaced)]) + relayRetirement(after: previous)
+    return retirements.map { $0 + "  # unless they are gone" } + [
       running("restore", in: root), "configsync bootstrap finish --dir \(root.shellWord)",
     ]
   }
@@ -88,6 +87,14 @@ extension BootstrapState {
 
   private func retirement(of hosts: [BootstrapHost]) -> String {
     loop(hosts, "systemctl disable --now configsync configsync-run configsync-backup.timer")
+  }
+
+  /// Returns the command that stops the relays which this state no longer has, if there are any.
+  private func relayRetirement(after previous: BootstrapState) -> [String] {
+    let retired: [BootstrapHost] = (previous.relays ?? []).filter {
+      relays?.map(\.address).contains($0.address) != true
+    }
+    return retired.isEmpty ? [] : [loop(retired, "systemctl disable --now configsync-relay")]
   }
 
   private func loop(_ hosts: [BootstrapHost], _ command: String) -> String {

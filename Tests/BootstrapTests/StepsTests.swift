@@ -35,6 +35,18 @@ struct StepsTests {
     #expect(try changing(moving, to: "old") == before)
   }
 
+  @Test func aMoveAndARestoreBothStopTheOldRelay() throws {
+    var before: BootstrapState = try running(on: "old")
+    before.relays = before.hosts
+    var after: BootstrapState = try running(on: "new")
+    after.relays = after.hosts
+    let stop: String = "for h in old; do ssh root@$h systemctl disable --now configsync-relay; done"
+    for steps in [after.nextSteps(after:root:), after.restoreSteps(after:root:)] {
+      #expect(steps(before, "/prod").contains { $0.hasPrefix(stop) })
+      #expect(!steps(after, "/prod").contains { $0.contains("disable") })
+    }
+  }
+
   @Test func aRelayRestartsOnlyAfterItsNewPrefixIsGranted() throws {
     var before: BootstrapState = try running(on: "a")
     before.prefix = "/acme/"
