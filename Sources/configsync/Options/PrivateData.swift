@@ -13,7 +13,7 @@ enum PrivateData {
     "state",
   ]
   /// The entries of the data directory of `dev`.
-  static let devEntries: [String] = ["console", "master.key", "member[1-5]"]
+  static let devEntries: [String] = ["cluster-token", "console", "master.key", "member[1-5]"]
 
   /// Returns a function that ignores a data directory once it exists: as a whole if it is missing
   /// now, and otherwise only its `entries`.

@@ -76,8 +76,6 @@ struct DevCommand: AsyncParsableCommand {
     let followed = GitConfigSource(
       try repository.open(), branch: branch ?? "HEAD", trusting: trust.signers)
     let source: GitConfigSource = branch == nil ? followed.followingCheckout : followed
-    let settings = (0..<members).map(options)
-    let endpoints = settings.flatMap(\.advertiseClientURLs)
     let daemon: ReconcilerDaemon = try daemon(of: source, logger: logger)
     let ignoreData: () -> Void = PrivateData.ignoring(
       directory: dataDir, entries: PrivateData.devEntries)
@@ -90,6 +88,9 @@ struct DevCommand: AsyncParsableCommand {
     if !FileManager.default.fileExists(atPath: masterKeyFile) {
       try MasterKey.create(file: masterKeyFile)
     }
+    let token: String = try clusterToken()
+    let settings: [ServerOptions] = (0..<members).map { options($0, clusterToken: token) }
+    let endpoints: [String] = settings.flatMap(\.advertiseClientURLs)
     ignoreData()
     let (readiness, signal) = AsyncStream.makeStream(of: Void.self)
     try await runService(logger, console: consoleSettings(source.repository.path)) { console in
@@ -231,13 +232,29 @@ struct DevCommand: AsyncParsableCommand {
     return settings
   }
 
-  /// A reset cluster gets a new ID, so that consumers don't take it for a restored disk and wait.
-  private static let clusterToken: String = "dev-" + UUID().uuidString
+  /// Returns the token from which the IDs of the cluster and its members derive. A restart keeps it, so that the members
+  /// recognize each other. A reset cluster gets a new one, so that consumers don't take it for a restored disk and wait.
+  private func clusterToken() throws -> String {
+    let file: String = dataDir + "/cluster-token"
+    let hasData: Bool = (1...members).contains {
+      FileManager.default.fileExists(atPath: "\(dataDir)/member\($0)")
+    }
+    if hasData, let saved: String = try? String(contentsOfFile: file, encoding: .utf8) {
+      return saved
+    }
+    let token: String = "dev-" + UUID().uuidString
+    do {
+      try token.write(toFile: file, atomically: true, encoding: .utf8)
+    } catch {
+      throw CommandFailure(.unknown, "can't write '\(file)': \(error.localizedDescription)")
+    }
+    return token
+  }
 
   /// The master key lies beside the data, so that secrets work at once. It protects nothing there.
   private var masterKeyFile: String { dataDir + "/master.key" }
 
-  private func options(_ index: Int) -> ServerOptions {
+  private func options(_ index: Int, clusterToken: String) -> ServerOptions {
     var options = ServerOptions()
     let peerPort = { port + members + $0 }
     options.name = "member\(index + 1)"
@@ -248,7 +265,7 @@ struct DevCommand: AsyncParsableCommand {
     options.initialCluster = (0..<members).map { other in
       "member\(other + 1)=http://127.0.0.1:\(peerPort(other))"
     }.joined(separator: ",")
-    options.initialClusterToken = Self.clusterToken
+    options.initialClusterToken = clusterToken
     options.clientThreads = 1
     options.encryption = { [masterKeyFile] in
       var settings = EncryptionSettings()

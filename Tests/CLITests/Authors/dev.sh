@@ -60,3 +60,12 @@ start --branch main --secret-key "$key"
 eventually has /staging/api/pool 1
 eventually has /production/api/password canary-production
 eventually says 0 '"pool"' curl -fs "$(grep -oP 'CONFIGSYNC_RELAYS=\K\S+' "$work/dev.log" | tail -n 1)/config/v1/staging/api/"
+ends dev 0 TERM
+
+# After a restart, several members recognize each other at once.
+for run in first second; do
+  background "$run" "$program" dev --data-dir "$work/three" --branch main
+  logs "$run" CONFIGSYNC_RELAYS=
+  ends "$run" 0 TERM
+done
+same "$(grep -c 'ID mismatch' "$work/second.log")" 0
