@@ -25,6 +25,8 @@ mount -t proc proc "$root/proc"
 cp "dist/configsync-linux-$(dpkg --print-architecture)-static" "$root/bin/configsync"
 cp "$git/git" /bin/busybox "$root/bin"
 chroot "$root" /bin/busybox --install -s /bin
+# The tour calls printenv, which Debian's BusyBox lacks.
+printf '#!/bin/sh\nenv | grep "^$1=" | cut -d = -f 2-\n' | install /dev/stdin "$root/bin/printenv"
 echo '127.0.0.1 member.test' >"$root/etc/hosts"
 # The binary must not depend on the modules that this file names.
 echo 'hosts: resolve myhostname' >"$root/etc/nsswitch.conf"
