@@ -102,8 +102,12 @@ def all_consumers(page: Page) -> None:
 def things_wait(page: Page) -> None:
     """A change by hand shows its user, and a refusal its line."""
     visit(page, "/", "rejected the latest configuration")
+    # The focus survives the update, also on a link that other rows have, too.
+    link = page.locator(".services").get_by_text("Add the settings of all stores").nth(3)
+    link.focus()
     shell("configsync put /staging/checkout/log/level debug")
     shows(page, "desired: info, live: debug by root")
+    expect(link).to_be_focused()
     shell(f"sed -i 's/^log/lgo/' {FILE}")
     shell("git -c user.name='Tomás Arriaga' commit -am 'Tidy up checkout'")
     shows(page, "3 issues need attention", f"{FILE}:2", "replicas: 8")

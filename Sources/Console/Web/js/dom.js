@@ -64,13 +64,13 @@ export function renew(box, content) {
   if (stays || next.textContent === box.textContent) return;
   const open = all('details[open] > summary', box).map((summary) => summary.textContent);
   const focused = box.contains(document.activeElement) && document.activeElement;
+  // Many rows of a table can have the same link, so the position among them counts.
+  const twins = () => (focused ? all(focused.tagName, box).filter((same) => same.isEqualNode(focused)) : []);
+  const position = twins().indexOf(/** @type {HTMLElement} */ (focused));
   box.replaceChildren(...next.childNodes);
   for (const summary of all('summary', box))
     if (open.includes(summary.textContent)) summary.closest('details').open = true;
-  if (focused)
-    all(focused.tagName, box)
-      .find((same) => same.isEqualNode(focused))
-      ?.focus({ preventScroll: true });
+  (twins()[position] ?? twins().at(-1))?.focus({ preventScroll: true });
 }
 
 /** @param {string} name @param {string} [label] */
