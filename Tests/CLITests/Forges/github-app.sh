@@ -70,7 +70,7 @@ same "$(git ls-remote --heads origin | wc -l)" 3
 for status in 401 403; do
   install_app "$all" 3600 $status
   (cd "$work" && says 0 https://github.example/pull/1 as_app app.pem set prod/size $status --pull-request github)
-  logs github "$status POST /api/v3/repos/acme/config/pulls not replicated"
+  logs github "$status GET /api/v3/repos/acme/config/pulls not replicated"
 done
 logs github '401 GET /acme/config.git/info/refs not replicated'
 
