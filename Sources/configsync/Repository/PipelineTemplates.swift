@@ -2,7 +2,7 @@
 enum PipelineTemplates {
   static let pin: String = """
     # The binary that CI downloads. Set its checksum from SHA256SUMS, and one of its two sources.
-    # With neither, the variables CONFIGSYNC_URL and CONFIGSYNC_SHA256 are used, or else the runner's own binary.
+    # With neither, the variable CONFIGSYNC_URL is used, or else the runner's own binary. A checksum here applies to those, too.
     CONFIGSYNC_SHA256=
     # The tag of a release of this repository that has the file configsync-linux-amd64. It may be private.
     # Gitea's jobs can't read private attachments, so there the file must be in the tagged commit.
@@ -188,7 +188,7 @@ enum PipelineTemplates {
     url=$CI_API_V4_URL/projects/${CI_MERGE_REQUEST_PROJECT_ID:-$CI_PROJECT_ID}/packages/generic/configsync/$release/$file
     """#
 
-  /// Returns the commands that download and verify the binary, unless no source is set and the runner has it.
+  /// Returns the commands that download the binary, unless no source is set and the runner has it, and verify it.
   ///
   /// - Parameter release: the commands that set `url` and `authorization` for the pinned release.
   private static func download(into directory: String, release: String, indent: Int) -> String {
@@ -201,13 +201,15 @@ enum PipelineTemplates {
     if [ -n "$release" ]; then
     \#(release.indented(by: 2))
     elif [ -z "$url" ]; then
-      url=${CONFIGSYNC_URL:-} checksum=${CONFIGSYNC_SHA256:-}
+      url=${CONFIGSYNC_URL:-} checksum=${checksum:-${CONFIGSYNC_SHA256:-}}
     fi
     if [ -n "$url" ] || ! command -v configsync; then
       : "${url:?set CONFIGSYNC_RELEASE in .ci/configsync.pin}" "${checksum:?set CONFIGSYNC_SHA256 in .ci/configsync.pin}"
       get -H 'Accept: application/octet-stream' --create-dirs -o "$directory/configsync" --url "$url"
       echo "$checksum  $directory/configsync" | sha256sum --check
       chmod 755 "$directory/configsync"
+    elif [ -n "$checksum" ]; then
+      echo "$checksum  $(command -v configsync)" | sha256sum --check
     fi
     """#.indented(by: indent)
   }

@@ -65,6 +65,19 @@ done
 sed -i s/tools-1/tools-2/ .ci/configsync.pin
 says 1 'the release tools-2 must be published' github
 
+# A pinned checksum applies wherever the binary comes from.
+mkdir "$work/installed"
+install "$work/release/configsync" "$work/installed"
+for forge in github gitlab; do
+  propose 'replicas: 2'
+  printf 'CONFIGSYNC_SHA256=%064d\n' 0 >>.ci/configsync.pin
+  says 1 FAILED $forge
+  CONFIGSYNC_URL='' PATH=$work/installed:$PATH says 1 FAILED $forge
+  echo "CONFIGSYNC_SHA256=$CONFIGSYNC_SHA256" >>.ci/configsync.pin
+  CONFIGSYNC_SHA256='' says 0 'configsync: OK' $forge
+  CONFIGSYNC_URL='' PATH=$work/installed:$PATH says 0 'configsync: OK' $forge
+done
+
 # A provider's own server doesn't show in the URL.
 for provider in github gitlab forgejo; do says 0 "is for $provider" configsync init ../$provider --provider $provider; done
 grep -q merge_group ../github/.github/workflows/configsync.yaml
