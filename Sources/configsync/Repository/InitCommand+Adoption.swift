@@ -9,7 +9,7 @@ extension InitCommand {
   private static let recipes: String =
     "Documentation/migrating.md#other-layouts has recipes for .NET, node-config and .env files, and for mapping layers manually"
 
-  private var settingsPath: String { "\(directory)/\(path.prefix)\(Settings.fileName)" }
+  var settingsPath: String { "\(directory)/\(path.prefix)\(Settings.fileName)" }
 
   func adoptRepository() throws {
     guard !FileManager.default.fileExists(atPath: settingsPath) else {

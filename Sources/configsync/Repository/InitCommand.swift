@@ -49,12 +49,17 @@ struct InitCommand: ParsableCommand {
 
   private func files(with pipelines: [(String, String)]) -> [(String, String)] {
     let editorFiles: [(String, String)] = InitCommand.editorSchemas
+    // In an existing source, the examples would become keys. Only dotfiles are tooling.
+    let isNew: Bool = !FileManager.default.fileExists(atPath: settingsPath)
+    let starter: [(String, String)] = InitCommand.files.filter {
+      isNew || $0.0 == "configsync.yaml" || $0.0.hasPrefix(".")
+    }
     guard let nested: NestedStarter = NestedStarter(in: path) else {
-      return editor ? editorFiles : InitCommand.files + editorFiles + pipelines
+      return editor ? editorFiles : starter + editorFiles + pipelines
     }
     return editor
       ? nested.placed(editorFiles)
-      : nested.placed(InitCommand.files + editorFiles) + pipelines
+      : nested.placed(starter + editorFiles) + pipelines
   }
 
   func validate() throws {

@@ -78,6 +78,13 @@ for forge in github gitlab; do
   CONFIGSYNC_URL='' PATH=$work/installed:$PATH says 0 'configsync: OK' $forge
 done
 
+# Adding a pipeline to an existing source adds no keys.
+says 0 created configsync init ../existing --no-pipelines
+rm -r ../existing/config/staging ../existing/config/production/proxy.conf
+keys=$(configsync build --repo ../existing)
+says 0 'is for github' configsync init ../existing --provider github
+same "$(configsync build --repo ../existing)" "$keys"
+
 # A provider's own server doesn't show in the URL.
 for provider in github gitlab forgejo; do says 0 "is for $provider" configsync init ../$provider --provider $provider; done
 grep -q merge_group ../github/.github/workflows/configsync.yaml
