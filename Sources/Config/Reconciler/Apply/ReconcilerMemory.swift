@@ -25,6 +25,7 @@ final class ReconcilerMemory: Sendable {
     var watermark: Watermark?
     /// True if this process was the active reconciler when it last saw the store, so that it has missed no commit.
     var hasLed: Bool = false
+    var mirror: MirrorState = .untried
     /// The settings that were last found for a tip of the branch.
     var settings: (tip: CommitID, settings: Settings)?
   }

@@ -27,11 +27,17 @@ extension SourceReconciler {
   /// Determines the source's name and prefix.
   ///
   /// - Throws: `ReconcileError.unnamed`, `.otherBranch` or `.renamed` if a commit that was not judged
-  ///   yet would choose the source's name.
+  ///   yet would choose the source's name. `UnverifiedMirror` if the first commit must wait for a fetch.
   func open(_ options: ReconcileOptions) async throws -> Opening {
     let tip = try await tip(options)
     let settings = try await settings(at: tip)
     let name: String = try await name(options, declared: settings.name, at: tip)
+    do {
+      try await verifyMirror(forSource: name)
+    } catch let error as UnverifiedMirror {
+      await noteUnreadable(error, options)
+      throw error
+    }
     try await recordingStops(options) {
       guard options.name == nil else { return }
       try await checkName(name)
@@ -45,18 +51,20 @@ extension SourceReconciler {
 
   /// Returns the newest commit.
   ///
-  /// - Throws: the source's error if nothing was ever read of it. The error is recorded in the store if
-  ///   the source's name is known.
+  /// - Throws: the source's error if nothing was ever read of it.
   private func tip(_ options: ReconcileOptions) async throws -> CommitID {
     do {
       return try await source.tip()
     } catch let error where !(error is CancellationError) {
-      // The source's error is reported, even if it can't be recorded.
-      if let name = options.name ?? memory.name {
-        try? await note((.stale, "\(error)"), of: name)
-      }
+      await noteUnreadable(error, options)
       throw error
     }
+  }
+
+  /// Records the source's error if its name is known. The caller reports it, even if it can't be recorded.
+  private func noteUnreadable(_ error: any Error, _ options: ReconcileOptions) async {
+    guard let name: String = options.name ?? memory.name else { return }
+    try? await note((.stale, "\(error)"), of: name)
   }
 
   /// Checks the name in a commit that was not judged yet.

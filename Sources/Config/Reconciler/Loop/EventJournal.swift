@@ -130,7 +130,8 @@ public final class EventJournal: Sendable {
       state.withLock { $0.staleness = "\(error)" }
     case .failed where isResting, .stalled where isResting: break
     case .failed(let error, _):
-      let staleness = state.withLock { $0.staleness }
+      // That error already quotes the fetch's.
+      let staleness: String? = error is UnverifiedMirror ? nil : state.withLock { $0.staleness }
       note(.failing, staleness.map { "\(error); \($0)" } ?? "\(error)", commit: nil)
     case .stalled(let error, let tip): note(.stopped, "\(error)", commit: tip)
     }

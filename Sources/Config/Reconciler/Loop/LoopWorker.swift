@@ -46,10 +46,12 @@ struct LoopWorker {
     let start = reconciler.clock.uptime()
     do {
       try await reconciler.source.refresh()
+      reconciler.memory.mirror = .verified
       return .fetched(reconciler.clock.uptime() - start, failure: nil)
     } catch is CancellationError {
       return nil
     } catch {
+      reconciler.memory.mirror.noteFailedFetch(error)
       return .fetched(reconciler.clock.uptime() - start, failure: error)
     }
   }

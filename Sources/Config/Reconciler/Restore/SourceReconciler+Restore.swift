@@ -5,6 +5,7 @@ extension SourceReconciler {
   /// Keeps a standby's watermark current, since any reconciler may be the one that survives.
   func watchForRestore(_ options: ReconcileOptions) async throws {
     let opening = Opening(tip: try await source.tip(), name: try await name(options), prefix: .root)
+    try await verifyMirror(forSource: opening.name)
     let reader = StateReader(target: target, source: opening.name)
     let actual: ActualState = try await reader.read()
     try await loadWatermark(for: opening, in: actual)
