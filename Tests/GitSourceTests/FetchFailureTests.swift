@@ -32,7 +32,9 @@ struct FetchFailureTests {
   func aPromptMeansARejectionOnlyIfAPasswordWasSent(sentPassword: Bool, cause: String) throws {
     let remote = try #require(try GitRemote("https://x/y.git"))
     let error: GitError = FetchFailure.error(
-      "fatal: could not read Username", [], remote, sentPassword: sentPassword)
+      "error: unable to read askpass response from '/bin/false'\nfatal: could not read Username",
+      [], remote, sentPassword: sentPassword)
     #expect(error.description.contains(cause))
+    #expect(!error.description.contains("/bin/false"))
   }
 }

@@ -91,7 +91,9 @@ enum FetchFailure {
       line.hasPrefix("fatal: ") || line.hasPrefix("error: ") || line.contains("ssh: ")
         || cause.map { line.contains($0.sign) } == true
     }
-    let reason = (said.isEmpty ? lines : said).prefix(3).joined(separator: "; ")
+    // The mirror's own setting disables the password prompt, so that line is no cause.
+    let reason = (said.isEmpty ? lines : said).filter { !$0.contains("askpass response") }.prefix(3)
+      .joined(separator: "; ")
     let shown = reason.isEmpty ? "git gave no reason" : String(reason.prefix(shownCharacters))
     return .failed(
       operation: "fetch from \(remote.host)",
