@@ -18,7 +18,7 @@ enum PipelineTemplates {
     description: Downloads and verifies configsync, adds it to the PATH, and completes a shallow clone.
     inputs:
       url: {description: "The URL of the binary, unless .ci/configsync.pin sets it."}
-      sha256: {description: The SHA-256 checksum of the binary at that URL.}
+      sha256: {description: "The SHA-256 checksum of the binary, unless .ci/configsync.pin sets it."}
     runs:
       using: composite
       steps:
@@ -194,7 +194,7 @@ enum PipelineTemplates {
   private static func download(into directory: String, release: String, indent: Int) -> String {
     #"""
     directory="\#(directory)" file=configsync-linux-amd64 authorization=
-    pinned() { sed -n "s/^$1=\([^[:space:]]*\).*/\1/p" .ci/configsync.pin 2> /dev/null | tr -d "\"'" | grep . | tail -n 1 || true; }
+    pinned() { sed -n -E "s/^[[:space:]]*(export +)?$1 *= *([^#[:space:]]*).*/\2/p" .ci/configsync.pin 2> /dev/null | tr -d "\"'" | grep . | tail -n 1 || true; }
     # curl sends this header only to the first host, and not along a redirect to another.
     get() { curl -fsSL --retry 3 -H @- "$@" <<< "${authorization:+Authorization: $authorization}"; }
     release=$(pinned CONFIGSYNC_RELEASE) url=$(pinned CONFIGSYNC_URL) checksum=$(pinned CONFIGSYNC_SHA256)
@@ -204,8 +204,10 @@ enum PipelineTemplates {
       url=${CONFIGSYNC_URL:-} checksum=${checksum:-${CONFIGSYNC_SHA256:-}}
     fi
     if [ -n "$url" ] || ! command -v configsync; then
-      : "${url:?set CONFIGSYNC_RELEASE in .ci/configsync.pin}" "${checksum:?set CONFIGSYNC_SHA256 in .ci/configsync.pin}"
-      get -H 'Accept: application/octet-stream' --create-dirs -o "$directory/configsync" --url "$url"
+      : "${url:?set CONFIGSYNC_RELEASE in .ci/configsync.pin, or merge the branch that sets it}" "${checksum:?set CONFIGSYNC_SHA256 in .ci/configsync.pin}"
+      download() { get -H 'Accept: application/octet-stream' --create-dirs -o "$directory/configsync" --url "$url"; }
+      # curl itself doesn't retry a transfer that was cut off.
+      download || download || { echo "can't download $file${release:+ of the release $release}: check .ci/configsync.pin" >&2 && exit 1; }
       echo "$checksum  $directory/configsync" | sha256sum --check
       chmod 755 "$directory/configsync"
     elif [ -n "$checksum" ]; then

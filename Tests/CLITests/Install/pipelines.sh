@@ -64,13 +64,21 @@ for forge in github gitlab; do
 done
 sed -i s/tools-1/tools-2/ .ci/configsync.pin
 says 1 'the release tools-2 must be published' github
+CI_PROJECT_ID=7 CI_JOB_TOKEN=canary-token says 1 "can't download configsync-linux-amd64 of the release tools-2" gitlab
+
+# A download that is cut off is repeated. The pin file may be written like a shell script.
+for forge in github gitlab; do
+  propose 'replicas: 2'
+  printf '  export %s\n' "CONFIGSYNC_URL=$api/cut-once/$forge" "CONFIGSYNC_SHA256=$CONFIGSYNC_SHA256" >>.ci/configsync.pin
+  CONFIGSYNC_URL=$api/missing says 0 'curl: (18)' $forge
+done
 
 # A pinned checksum applies wherever the binary comes from.
 mkdir "$work/installed"
 install "$work/release/configsync" "$work/installed"
 for forge in github gitlab; do
   propose 'replicas: 2'
-  printf 'CONFIGSYNC_SHA256=%064d\n' 0 >>.ci/configsync.pin
+  printf 'CONFIGSYNC_SHA256 = %064d # From SHA256SUMS.\n' 0 >>.ci/configsync.pin
   says 1 FAILED $forge
   CONFIGSYNC_URL='' PATH=$work/installed:$PATH says 1 FAILED $forge
   echo "CONFIGSYNC_SHA256=$CONFIGSYNC_SHA256" >>.ci/configsync.pin

@@ -5,6 +5,7 @@ usage: pull_requests.py PORT FILE FOLDER
 It takes the token `canary-token` for the repository acme/config. Other paths are files of FOLDER.
 As at GitHub, that token can edit any comment and can't read /user; GitLab's header can.
 `app-canary-token` belongs to another account. The release `tools-1` has FOLDER's `configsync`.
+So has each path under /cut-once/, whose first response is cut off.
 """
 
 import base64
@@ -20,6 +21,7 @@ from urllib.parse import parse_qs
 # More comments than fit a page come before the program's own.
 comments: list[dict[str, Any]] = [{"id": number, "body": "Looks good"} for number in range(70)]
 pulls: list[dict[str, Any]] = []
+cut_paths: set[str] = set()
 # Another user has copied the program's marker.
 comments[60] |= {"body": "<!-- configsync: plan -->\nA copy", "user": {"id": 9, "login": "eve"}}
 ACTIONS, APP = {"id": 1, "login": "github-actions[bot]"}, {"id": 2, "login": "app[bot]"}
@@ -86,6 +88,15 @@ class Handler(http.server.SimpleHTTPRequestHandler):
         if self.path.startswith((HUB + "releases/", "/projects/7/packages/")):
             self.serve_release()
             return
+        if self.path.startswith("/cut-once/"):
+            if self.path not in cut_paths:
+                cut_paths.add(self.path)
+                self.send_response(200)
+                self.send_header("Content-Length", "100")
+                self.end_headers()
+                self.wfile.write(b"#!")
+                return
+            self.path = "/configsync"
         if self.path == "/configsync" and "authorization" in self.headers:
             self.send_error(400)
             return
