@@ -47,10 +47,12 @@ struct InitCommand: ParsableCommand {
   @Flag(help: "Write no CI pipelines.")
   var noPipelines: Bool = false
 
+  private var isNewSource: Bool { !FileManager.default.fileExists(atPath: settingsPath) }
+
   private func files(with pipelines: [(String, String)]) -> [(String, String)] {
     let editorFiles: [(String, String)] = InitCommand.editorSchemas
     // In an existing source, the examples would become keys. Only dotfiles are tooling.
-    let isNew: Bool = !FileManager.default.fileExists(atPath: settingsPath)
+    let isNew: Bool = isNewSource
     let starter: [(String, String)] = InitCommand.files.filter {
       isNew || $0.0 == "configsync.yaml" || $0.0.hasPrefix(".")
     }
@@ -87,11 +89,11 @@ struct InitCommand: ParsableCommand {
     }
     if adopt { return try adoptRepository() }
     if !editor { try checkSurroundings() }
+    let isNew: Bool = isNewSource
     let pipelines: Pipelines? =
       noPipelines ? nil : Pipelines(in: root.path, for: NestedStarter(in: path), at: provider)
+    let nesting: String? = editor ? nil : try createRepository(at: root)
     do {
-      try FileManager.default.createDirectory(at: root, withIntermediateDirectories: true)
-      if !editor { try GitRepository.create(at: root.path) }
       for (path, content) in files(with: pipelines?.files ?? []) {
         let url = root.appendingPathComponent(path)
         let exists: Bool = FileManager.default.fileExists(atPath: url.path)
@@ -113,10 +115,12 @@ struct InitCommand: ParsableCommand {
       }
       try writeEditorSettings()
     } catch {
-      throw CommandFailure(.unknown, "can't set up '\(directory)': \(error)")
+      throw setupFailure(error)
     }
     guard !editor else { return }
+    defer { if let nesting { printError("configsync: note: \(nesting)") } }
     for text in pipelines?.advice ?? [] { print("\n" + text) }
+    guard isNew else { return print("\nNext: review and commit any files that were created.") }
     let enter = directory == "." ? "" : "cd \(directory) && "
     if let nested: NestedStarter = NestedStarter(in: path) {
       return print(nested.advice(after: enter))
@@ -127,5 +131,41 @@ struct InitCommand: ParsableCommand {
       Next: \(enter)git add -A && git commit -m "First configuration" && configsync dev
       To check each commit: git config core.hooksPath .githooks
       """)
+  }
+
+  /// Creates the repository unless it exists.
+  ///
+  /// - Returns: a note if the new repository is inside another.
+  private func createRepository(at root: URL) throws -> String? {
+    do {
+      try FileManager.default.createDirectory(at: root, withIntermediateDirectories: true)
+      let note: String? = try EnclosingRepository(of: root.path).map(checkNesting)
+      try GitRepository.create(at: root.path)
+      return note
+    } catch let error where !(error is CommandFailure) {
+      throw setupFailure(error)
+    }
+  }
+
+  /// Returns a note that offers `--path`.
+  ///
+  /// - Throws: `CommandFailure` if the new repository would hide tracked files from Git commands in the directory.
+  private func checkNesting(in outer: EnclosingRepository) throws -> String {
+    let source: String = outer.path + (path.path.map { "/" + $0 } ?? "")
+    let isValidPath: Bool = SourceDirectory(source).flatMap(NestedStarter.init(in:)) != nil
+    let advice: String =
+      "For a source in that repository, run init there with --path "
+      + (isValidPath ? source : "and a name of letters and digits")
+    guard try !outer.tracksFiles() else {
+      throw CommandFailure(
+        .unknown,
+        "'\(directory)' has files of the repository in \(outer.top), so nothing was written. \(advice). "
+          + "For a separate repository, run 'git init' in the directory first")
+    }
+    return "the new repository is inside the one in \(outer.top). \(advice) instead"
+  }
+
+  private func setupFailure(_ error: any Error) -> CommandFailure {
+    CommandFailure(.unknown, "can't set up '\(directory)': \(error)")
   }
 }

@@ -93,6 +93,17 @@ keys=$(configsync build --repo ../existing)
 says 0 'is for github' configsync init ../existing --provider github
 same "$(configsync build --repo ../existing)" "$keys"
 
+# A repository is created inside another only with a note, and never around tracked files.
+says 2 'run init there with --path config/staging.' configsync init config/staging
+(cd config && says 2 '--path config/team.' configsync init --path team)
+test ! -e config/.git -a ! -e config/staging/.git -a ! -e config/team
+says 0 "inside the one in $PWD/. For a source in that repository, run init there with --path conf instead" configsync init conf
+says 0 '--path and a name of letters and digits' configsync init 'my conf'
+git init -q config
+configsync init config >"$work/init.log" 2>"$work/notes.log"
+holds "$work/notes.log" ''
+rm -rf conf 'my conf' config && git checkout -q config
+
 # A provider's own server doesn't show in the URL.
 for provider in github gitlab forgejo; do says 0 "is for $provider" configsync init ../$provider --provider $provider; done
 grep -q merge_group ../github/.github/workflows/configsync.yaml
