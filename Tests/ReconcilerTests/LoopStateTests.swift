@@ -94,6 +94,23 @@ struct LoopStateTests {
     guard case .stalled = loop.outcomes[0] else { throw Nobody() }
   }
 
+  /// Advice to accept a rewrite would discard a commit that was pushed after the last fetch.
+  @Test(arguments: [
+    ReconcileError.rewritten(head: commit, tip: commit), .ahead(head: commit, tip: commit),
+    .lostHead(commit),
+  ])
+  func aMissingCommitIsNotExplainedWithoutAFetch(error: ReconcileError) throws {
+    var loop = Driven()
+    _ = loop.step(.started)
+    for _ in 0..<2 {
+      _ = loop.step(.fetched(.zero, failure: Nobody()))
+      _ = loop.step(.failed(error, tip: nil))
+    }
+    guard case .failed(let reported, _) = loop.outcomes[0] else { throw Nobody() }
+    #expect("\(reported)".hasSuffix("waits for a fetch: \(Nobody())"))
+    #expect(!"\(reported)".contains("--accept"))
+  }
+
   @Test func changedKeysAreComparedAfterAPause() throws {
     var loop = Driven()
     _ = loop.step(.started)

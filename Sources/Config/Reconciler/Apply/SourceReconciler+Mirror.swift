@@ -25,6 +25,16 @@ struct UnverifiedMirror: Error, CustomStringConvertible {
   }
 }
 
+/// The live commit is not on the mirror's branch, and only a fetch could tell why.
+struct UnfetchedHead: Error, CustomStringConvertible {
+  let head: CommitID
+  let fetchError: String
+
+  var description: String {
+    "the live commit \(head.short) is not on the branch as last fetched, so the source waits for a fetch: \(fetchError)"
+  }
+}
+
 extension SourceReconciler {
   /// Compares a mirror that this process could not update with the store. The branch may have been replaced since the
   /// mirror was filled, and only a live commit would show that.

@@ -130,8 +130,9 @@ public final class EventJournal: Sendable {
       state.withLock { $0.staleness = "\(error)" }
     case .failed where isResting, .stalled where isResting: break
     case .failed(let error, _):
-      // That error already quotes the fetch's.
-      let staleness: String? = error is UnverifiedMirror ? nil : state.withLock { $0.staleness }
+      let staleness: String? = state.withLock { $0.staleness }.flatMap {
+        "\(error)".hasSuffix($0) ? nil : $0
+      }
       note(.failing, staleness.map { "\(error); \($0)" } ?? "\(error)", commit: nil)
     case .stalled(let error, let tip): note(.stopped, "\(error)", commit: tip)
     }

@@ -207,8 +207,10 @@ struct LoopState {
     isLookDue = true
     candidacy?.noteTurn(hasFailed: true, at: moment.now)
     // As long as the source can't be fetched, a missing commit may be a new one.
-    let isUnsure = known?.unknownHead != nil && staleness != nil
-    if let known, known.needsDecision, !isUnsure {
+    var error: any Error = error
+    if let head: CommitID = known?.unknownHead, let staleness {
+      error = UnfetchedHead(head: head, fetchError: staleness)
+    } else if let known, known.needsDecision {
       return Step(outcomes: [.stalled(known, tip: tip)], action: endTurn(retryAfter: nil, moment))
     }
     let retry: Duration = backoff.next(jitter: moment.spread)
