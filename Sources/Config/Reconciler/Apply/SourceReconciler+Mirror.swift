@@ -1,7 +1,7 @@
 import RecordModel
 import Records
 
-/// What a process knows about the commits in its mirror, which an earlier process may have left.
+/// The state of a mirror, which an earlier process may have left.
 enum MirrorState: Sendable {
   /// The loop has not tried to fetch yet. A single run fetches before it starts.
   case untried
