@@ -12,6 +12,7 @@ from urllib.parse import quote, urlsplit
 
 from ._errors import Unavailable
 from ._sockets import Address, connect, resolve
+from ._tls import client_context
 
 # The seconds for connecting, and for each step of the TLS handshake.
 CONNECT_TIMEOUT = 5.0
@@ -108,11 +109,7 @@ class Relays:
         for path in filter(None, files):
             # Unlike the errors of ssl, this one names a missing file.
             Path(path).stat()
-        authorities, certificate, key = files
-        context = ssl.create_default_context(cafile=authorities)
-        if certificate:
-            context.load_cert_chain(certificate, key, password="")
-        return context
+        return client_context(*files)
 
     def _authorization(self) -> dict[str, str]:
         path = self._env.get("CONFIGSYNC_TOKEN_FILE")

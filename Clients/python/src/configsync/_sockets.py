@@ -6,6 +6,8 @@ import ssl
 from typing import Any, NamedTuple
 from weakref import WeakSet
 
+from ._tls import TLSSocket
+
 _sockets: WeakSet[socket.socket] = WeakSet()
 
 
@@ -26,7 +28,7 @@ def resolve(host: str, port: int) -> list[Address]:
 
 def connect(
     address: Address, timeout: float, tls: ssl.SSLContext | None, host: str | None
-) -> socket.socket:
+) -> socket.socket | TLSSocket:
     """Returns a connected socket. With `tls`, the server's certificate must be valid for `host`."""
     stream = socket.socket(address.family, socket.SOCK_STREAM)
     try:
@@ -34,14 +36,10 @@ def connect(
         stream.settimeout(timeout)
         stream.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         stream.connect(address.endpoint)
-        if tls:
-            stream = tls.wrap_socket(stream, server_hostname=host, do_handshake_on_connect=False)
-            _sockets.add(stream)
-            stream.do_handshake()
+        return TLSSocket(stream, tls, host) if tls else stream
     except BaseException:
         stream.close()
         raise
-    return stream
 
 
 def disconnect_inherited() -> None:
