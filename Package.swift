@@ -225,9 +225,16 @@ targets += module(
     "CProcess", "JSONSchema", "Records", "StoreModel", protobuf, signals,
   ], testing: ["Compiler"])
 targets += module(
+  "Checkout", in: .config,
+  [
+    "Compiler", "ConfigSyncClient", "GitSource", "HostSystem", "KeyServices", "Reconciler",
+    "RecordModel", "Sealing", "StoreModel",
+  ])
+targets += module(
   "Daemon", in: .config,
   [
-    "HostSystem", "TextCoding", "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient",
+    "Checkout", "HostSystem", "TextCoding", "Compiler", "ConfigModel", "RecordModel",
+    "ConfigSyncClient",
     "GRPCServer",
     "GitSource",
     "Identity",
@@ -238,8 +245,8 @@ targets += module(
   ])
 targets += module(
   "Operations", in: .config,
-  ["Compiler", "Daemon", "GitSource", "Reconciler", "RecordModel", "Records", "StoreModel"],
-  testing: ["Console"])
+  ["Checkout", "Compiler", "GitSource", "Reconciler", "RecordModel", "Records", "StoreModel"],
+  testing: ["Console", "Daemon"])
 targets += module("RelayCore", in: .relay, ["ConfigModel", "RecordModel", "Store"])
 targets += module(
   "Relay", in: .relay,
@@ -264,7 +271,8 @@ targets += module(
     "Store", "CAllocator", crypto, lifecycle, logging,
   ],
   testing: [
-    "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient", "Daemon", "EtcdProtos",
+    "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient", "Checkout", "Daemon",
+    "EtcdProtos",
     "GitSource",
     "ConfigSyncProvider", "Sidecar", configuration, "KeyServices", "Reconciler", "Relay", protobuf,
     grpcCore,
@@ -274,7 +282,8 @@ targets += module(
 targets += module(
   "Bootstrap", in: .top,
   [
-    "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient", "Daemon", "Encryption",
+    "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient", "Checkout", "Daemon",
+    "Encryption",
     "GitSource",
     "HostSystem",
     "Identity", "Jsonnet", "KeyServices", "Records", "Sealing", "ServerSettings", "Reconciler",
@@ -293,7 +302,7 @@ targets += module(
   [
     "OpenID", "TextCoding", "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel",
     "RecordModel",
-    "ConfigSyncClient", "Daemon",
+    "ConfigSyncClient", "Checkout", "Daemon",
     "GRPCServer",
     "GitSource", "Identity", "KeyServices", "OutboundHTTP", "Reconciler", "Operations", "Records",
     "StoreModel",
@@ -325,7 +334,7 @@ targets += [
     dependencies: [
       "OpenID", "TextCoding", "CacheStorage", "Compiler", "ConfigModel", "RecordModel",
       "ConfigSyncClient",
-      "Daemon",
+      "Checkout", "Daemon",
       "GitSource",
       "CProcess", "Encryption", "HostProcess", "HostSystem", "Identity", "JSONSchema", "Jsonnet",
       "KeyServices", "OutboundHTTP",
@@ -356,7 +365,8 @@ targets += [
   .testTarget(
     name: "CLITests",
     dependencies: [
-      "configsync", "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient", "Daemon",
+      "configsync", "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient", "Checkout",
+      "Daemon",
       "HostSystem",
       "Identity", "JSONSchema", "Records", "ServerSettings", "Sidecar", "TestSupport",
       "swift-probe",

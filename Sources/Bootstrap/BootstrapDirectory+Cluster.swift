@@ -1,5 +1,5 @@
+import Checkout
 import ConfigSyncClient
-import Daemon
 
 extension BootstrapDirectory {
   /// Opens the directory of a cluster whose permissions are enabled.

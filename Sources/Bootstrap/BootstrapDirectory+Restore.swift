@@ -1,4 +1,4 @@
-import Daemon
+import Checkout
 import Foundation
 
 /// A snapshot file that has been verified.

@@ -1,5 +1,5 @@
+import Checkout
 import ConfigModel
-import Daemon
 
 extension BootstrapRequest {
   /// Applies `--source` and `--only`. The state must already have the value of `--seal-to`.

@@ -1,6 +1,6 @@
+import Checkout
 import Compiler
 package import ConfigModel
-import Daemon
 import Foundation
 package import GitSource
 import HostSystem

@@ -1,4 +1,4 @@
-import Daemon
+import Checkout
 import Foundation
 import Identity
 

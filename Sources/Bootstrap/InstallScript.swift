@@ -1,6 +1,6 @@
+import Checkout
 import Compiler
 import ConfigModel
-import Daemon
 import Foundation
 
 /// A shell script that installs one host's files for the packaged units, and starts the units.

@@ -1,6 +1,6 @@
+import Checkout
 import ConfigModel
 package import ConfigSyncClient
-import Daemon
 import Foundation
 import HostSystem
 import KeyServices

@@ -1,3 +1,4 @@
+import Checkout
 import ConfigModel
 package import ConfigSyncClient
 import Daemon

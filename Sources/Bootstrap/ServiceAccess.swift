@@ -1,7 +1,7 @@
+import Checkout
 import Compiler
 import ConfigModel
 import ConfigSyncClient
-import Daemon
 import Foundation
 import Identity
 

@@ -1,4 +1,4 @@
-import Daemon
+import Checkout
 import Foundation
 
 /// The environment with which one of the package's systemd units starts.

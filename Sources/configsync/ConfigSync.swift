@@ -1,8 +1,8 @@
 import ArgumentParser
 import CacheStorage
+import Checkout
 import Compiler
 import ConfigSyncClient
-import Daemon
 import Foundation
 import HostProcess
 import HostSystem

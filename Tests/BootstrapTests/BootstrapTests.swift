@@ -1,3 +1,4 @@
+import Checkout
 import Daemon
 import Foundation
 import GitSource

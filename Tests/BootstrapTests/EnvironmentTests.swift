@@ -1,5 +1,5 @@
+import Checkout
 import ConfigModel
-import Daemon
 import Foundation
 import Testing
 

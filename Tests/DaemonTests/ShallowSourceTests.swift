@@ -5,6 +5,7 @@ import RecordModel
 import TestSupport
 import Testing
 
+@testable import Checkout
 @testable import Daemon
 
 /// Tests that a source with a shallow mirror gives the same answers as one with the whole history.

@@ -6,6 +6,7 @@ import RecordModel
 import TestSupport
 import Testing
 
+@testable import Checkout
 @testable import Daemon
 
 /// Tests of the source in `teams/a`, in a repository that also has `teams/b`.

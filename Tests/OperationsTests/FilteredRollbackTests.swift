@@ -1,3 +1,4 @@
+import Checkout
 import Daemon
 import GitSource
 import Operations

@@ -1,3 +1,4 @@
+import Checkout
 import Compiler
 import ConfigSyncClient
 import Daemon

@@ -48,7 +48,7 @@ import Testing
     "Encryption": ["BinaryCoding", "Crypto", "Foundation", "KeyServices", "Store"],
     "ConfigModel": ["TextCoding", "BinaryCoding", "Foundation"],
     "Operations": [
-      "Compiler", "Daemon", "GitSource", "Reconciler", "RecordModel", "Records", "StoreModel",
+      "Checkout", "Compiler", "GitSource", "Reconciler", "RecordModel", "Records", "StoreModel",
     ],
     "RecordModel": ["TextCoding", "BinaryCoding", "ConfigModel", "Foundation"],
     "StoreModel": ["ConfigModel"],
@@ -92,8 +92,12 @@ import Testing
       "CProcess", "Foundation", "GRPCServer",
       "Identity", "JSONSchema", "SwiftProtobuf", "UnixSignals", "Records", "StoreModel",
     ],
+    "Checkout": [
+      "Compiler", "ConfigSyncClient", "Foundation", "GitSource", "HostSystem", "KeyServices",
+      "Reconciler", "RecordModel", "Sealing", "StoreModel",
+    ],
     "Daemon": [
-      "Crypto",
+      "Checkout", "Crypto",
       "HostSystem", "TextCoding", "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient",
       "Foundation",
       "GRPCServer",
@@ -123,7 +127,7 @@ import Testing
       "OpenID", "Compiler", "ConfigModel", "Encryption", "Foundation", "HostSystem", "KeyServices",
     ],
     "Bootstrap": [
-      "Reconciler", "StoreModel", "Crypto",
+      "Checkout", "Reconciler", "StoreModel", "Crypto",
       "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient", "Daemon", "Encryption",
       "Foundation",
       "GitSource", "HostSystem",
@@ -135,7 +139,7 @@ import Testing
       "MetricsText", "OutboundHTTP", "Sidecar", "Crypto", "Records", "StoreModel",
     ],
     "configsync": [
-      "Operations",
+      "Checkout", "Operations",
       "Bootstrap", "KubernetesSink", "GRPCServer", "NIOHTTP1",
       "OpenID", "HostProcess", "HostSystem", "TextCoding", "ArgumentParser", "CacheStorage",
       "Compiler",
@@ -147,7 +151,7 @@ import Testing
       "Relay", "ServerSettings",
     ],
     "Console": [
-      "Operations",
+      "Checkout", "Operations",
       "OpenID", "TextCoding", "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel",
       "RecordModel",
       "ConfigSyncClient", "Crypto",

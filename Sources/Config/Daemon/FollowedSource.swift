@@ -1,3 +1,4 @@
+public import Checkout
 public import Compiler
 import ConfigSyncClient
 import HostSystem

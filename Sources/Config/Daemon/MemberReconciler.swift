@@ -1,3 +1,4 @@
+import Checkout
 public import ConfigSyncClient
 import HostSystem
 public import Identity

@@ -1,3 +1,4 @@
+import Checkout
 public import Compiler
 import ConfigModel
 public import ConfigSyncClient

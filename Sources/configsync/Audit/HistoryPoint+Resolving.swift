@@ -1,7 +1,7 @@
 import ArgumentParser
+import Checkout
 import Compiler
 import ConfigSyncClient
-import Daemon
 import Foundation
 import GitSource
 import Operations

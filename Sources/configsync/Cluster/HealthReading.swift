@@ -1,3 +1,4 @@
+import Checkout
 import ConfigSyncClient
 import Daemon
 import Reconciler

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Checkout
 import Compiler
 import ConfigSyncClient
 import Daemon

@@ -1,8 +1,8 @@
 import ArgumentParser
+import Checkout
 import Compiler
 import ConfigModel
 import ConfigSyncClient
-import Daemon
 import Foundation
 import GitSource
 

@@ -1,6 +1,6 @@
+import Checkout
 import Compiler
 import ConfigSyncClient
-import Daemon
 import Foundation
 import GitSource
 import Operations

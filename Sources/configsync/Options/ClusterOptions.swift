@@ -1,7 +1,7 @@
 import ArgumentParser
 import Bootstrap
+import Checkout
 import ConfigSyncClient
-import Daemon
 import Foundation
 import Identity
 import KeyServices

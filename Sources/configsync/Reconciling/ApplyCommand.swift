@@ -1,4 +1,5 @@
 import ArgumentParser
+import Checkout
 import Daemon
 import Foundation
 import GitSource

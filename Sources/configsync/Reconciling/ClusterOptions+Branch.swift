@@ -1,6 +1,6 @@
+import Checkout
 import Compiler
 import ConfigSyncClient
-import Daemon
 import GitSource
 import Operations
 import Reconciler

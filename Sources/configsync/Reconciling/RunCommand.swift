@@ -1,4 +1,5 @@
 public import ArgumentParser
+import Checkout
 import ConfigSyncClient
 import Console
 import Daemon

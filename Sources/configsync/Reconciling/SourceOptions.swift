@@ -1,4 +1,5 @@
 import ArgumentParser
+import Checkout
 import ConfigModel
 import Daemon
 import Foundation

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Checkout
 import ConfigSyncClient
 import Daemon
 import Reconciler

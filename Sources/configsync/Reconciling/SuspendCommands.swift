@@ -1,5 +1,6 @@
 import ArgumentParser
 import Bootstrap
+import Checkout
 import ConfigSyncClient
 import Daemon
 import Foundation

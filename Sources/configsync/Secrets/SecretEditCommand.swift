@@ -1,6 +1,6 @@
 import ArgumentParser
+import Checkout
 import Compiler
-import Daemon
 import Foundation
 import RecordModel
 import Sealing

@@ -1,6 +1,6 @@
 import ArgumentParser
+import Checkout
 import ConfigSyncClient
-import Daemon
 import RecordModel
 import Sealing
 

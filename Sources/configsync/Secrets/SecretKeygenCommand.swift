@@ -1,5 +1,5 @@
 import ArgumentParser
-import Daemon
+import Checkout
 import Sealing
 
 struct SecretKeygenCommand: ParsableCommand {

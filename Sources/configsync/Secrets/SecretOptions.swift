@@ -1,5 +1,5 @@
 import ArgumentParser
-import Daemon
+import Checkout
 
 /// Flag `--secret-key`.
 struct SecretKeyOptions: ParsableArguments {

@@ -1,6 +1,6 @@
 import ArgumentParser
+import Checkout
 import Compiler
-import Daemon
 import RecordModel
 import Sealing
 

@@ -1,6 +1,6 @@
 public import ArgumentParser
+import Checkout
 import Compiler
-import Daemon
 import Foundation
 import GitSource
 public import RecordModel

@@ -1,6 +1,6 @@
+import Checkout
 import Compiler
 import ConfigModel
-import Daemon
 import Foundation
 import GitSource
 

@@ -7,6 +7,7 @@ import Records
 import TestSupport
 import Testing
 
+@testable import Checkout
 @testable import Daemon
 @testable import Reconciler
 

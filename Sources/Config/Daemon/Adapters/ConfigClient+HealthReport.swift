@@ -1,3 +1,4 @@
+import Checkout
 package import ConfigSyncClient
 import Reconciler
 package import RecordModel

@@ -1,3 +1,4 @@
+public import Checkout
 public import ConfigSyncClient
 import Foundation
 public import Reconciler

@@ -1,3 +1,4 @@
+public import Checkout
 package import ConfigModel
 public import GitSource
 public import Identity

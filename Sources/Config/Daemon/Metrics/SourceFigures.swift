@@ -1,3 +1,4 @@
+import Checkout
 import HostSystem
 import Identity
 import MetricsText

@@ -1,5 +1,5 @@
+import Checkout
 package import Compiler
-import Daemon
 package import GitSource
 package import Reconciler
 package import RecordModel

@@ -1,4 +1,3 @@
-import Daemon
 package import GitSource
 package import RecordModel
 

@@ -1,5 +1,5 @@
+import Checkout
 import Compiler
-import Daemon
 package import GitSource
 package import RecordModel
 package import Records

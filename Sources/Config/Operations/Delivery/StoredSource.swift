@@ -1,5 +1,5 @@
+import Checkout
 import Compiler
-import Daemon
 import GitSource
 package import Reconciler
 import RecordModel

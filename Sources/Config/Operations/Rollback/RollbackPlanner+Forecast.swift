@@ -1,5 +1,5 @@
+import Checkout
 import Compiler
-import Daemon
 import GitSource
 import Reconciler
 import RecordModel

@@ -1,5 +1,5 @@
+import Checkout
 package import Compiler
-import Daemon
 import Reconciler
 package import RecordModel
 import Records

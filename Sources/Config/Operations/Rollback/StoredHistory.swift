@@ -1,5 +1,5 @@
+import Checkout
 import Compiler
-import Daemon
 import RecordModel
 import Records
 import StoreModel

@@ -1,4 +1,4 @@
-import Daemon
+import Checkout
 package import RecordModel
 package import Records
 

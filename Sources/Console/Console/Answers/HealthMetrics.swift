@@ -1,3 +1,4 @@
+import Checkout
 import Daemon
 import Reconciler
 package import RecordModel

@@ -1,4 +1,4 @@
-import Daemon
+import Checkout
 import Reconciler
 import RecordModel
 import Records

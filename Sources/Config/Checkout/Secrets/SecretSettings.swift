@@ -1,4 +1,3 @@
-package import Compiler
 package import ConfigSyncClient
 import Foundation
 import HostSystem
@@ -24,7 +23,7 @@ public struct SecretSettings: Sendable {
   /// See `SecretAccess.omit`.
   package var omit: (@Sendable ([ConfigPath]) -> Void)?
   /// The environment variables with age keys and AWS credentials.
-  var environment = ProcessInfo.processInfo.environment
+  package var environment = ProcessInfo.processInfo.environment
 
   public init() {}
 
@@ -62,20 +61,5 @@ public struct SecretSettings: Sendable {
     )
     access.omit = omit
     return access
-  }
-}
-
-extension SourceReconciler {
-  /// Creates a reconciler from a Git repository into a store behind the etcd API.
-  package init(
-    _ source: GitConfigSource, into client: ConfigClient, cache: CompileCache,
-    secrets: SecretSettings, rollout: RolloutOptions = RolloutOptions()
-  ) {
-    var target = EtcdConfigTarget(client)
-    target.allowsUnencrypted = secrets.allowsUnencrypted
-    self.init(
-      source: source, target: target, clock: .system, cache: cache,
-      secrets: secrets.access(beside: client))
-    self.rollout = rollout
   }
 }

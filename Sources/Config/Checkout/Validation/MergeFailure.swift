@@ -1,9 +1,9 @@
 import Compiler
-import RecordModel
+package import RecordModel
 
 /// A way in which a squash or a rebase of a valid pull request goes wrong, or may.
-enum MergeFailure {
-  enum Method: String { case squashed, rebased }
+package enum MergeFailure {
+  package enum Method: String { case squashed, rebased }
 
   /// The error is nil if the method can't be tried.
   case refused(Method, Diagnostic?)
@@ -18,7 +18,7 @@ enum MergeFailure {
   case draft(ConfigPath)
 
   /// The end of a status that starts with "valid if merged".
-  var condition: String {
+  package var condition: String {
     switch self {
     case .refused(let method, _): "but not \(method.rawValue)"
     case .title(let word, _): "with \(word) in the title if squashed"

@@ -1,5 +1,5 @@
+import Checkout
 import Compiler
-import Daemon
 import Foundation
 import GitSource
 import RecordModel

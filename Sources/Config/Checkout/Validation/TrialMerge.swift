@@ -1,10 +1,10 @@
 import Compiler
-import GitSource
+package import GitSource
 import Reconciler
-import RecordModel
+package import RecordModel
 
 /// A pull request, and the commit that stands for its merge.
-struct TrialMerge: Sendable {
+package struct TrialMerge: Sendable {
   let source: GitConfigSource
   /// The merge commit, or the pull request's head if that directly follows the target.
   let result: CommitID
@@ -13,7 +13,19 @@ struct TrialMerge: Sendable {
   let target: CommitID
   let request: PullRequestFacts
   /// False if the result is a real commit, whose merger and method are settled.
-  var isOpen: Bool = true
+  let isOpen: Bool
+
+  package init(
+    source: GitConfigSource, result: CommitID, head: CommitID, target: CommitID,
+    request: PullRequestFacts, isOpen: Bool = true
+  ) {
+    self.source = source
+    self.result = result
+    self.head = head
+    self.target = target
+    self.request = request
+    self.isOpen = isOpen
+  }
 
   var repository: GitRepository { source.repository }
 

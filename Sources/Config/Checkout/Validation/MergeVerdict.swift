@@ -1,6 +1,6 @@
 package import Compiler
 import GitSource
-import Reconciler
+package import Reconciler
 package import RecordModel
 
 /// The expected outcome of merging a pull request. `validate`, `plan` and the reconciler's status all report it.
@@ -25,12 +25,12 @@ package struct MergeVerdict: Sendable {
   package private(set) var surprises: [String] = []
   /// The assumptions that only the reconciler can check, each as the end of a sentence that starts with "if".
   package private(set) var assumptions: [String] = []
-  private(set) var failures: [MergeFailure] = []
+  package private(set) var failures: [MergeFailure] = []
 
   /// - Parameters:
   ///   - live: the files in the store, whose rules apply; nil before the first sync.
   ///   - review: has the facts that the caller knows.
-  init(of merge: TrialMerge, on live: LiveFiles?, by review: CommitReview) async throws {
+  package init(of merge: TrialMerge, on live: LiveFiles?, by review: CommitReview) async throws {
     let cache: CompileCache = review.cache
     before = live
     if try await merge.isSkipped() {
@@ -90,7 +90,7 @@ package struct MergeVerdict: Sendable {
   }
 
   /// Returns the errors apart from those that the merger's signature can fix.
-  var errorsBesideSignatures: [Diagnostic] {
+  package var errorsBesideSignatures: [Diagnostic] {
     compilation.diagnostics.filter {
       $0.severity == .error && !Self.signatureCodes.contains($0.code)
     }
