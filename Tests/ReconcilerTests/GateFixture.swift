@@ -78,7 +78,7 @@ final class GateFixture {
     return try await reconciler.run(
       options,
       finished: { [self] facts, result in
-        if case .refused(let diagnostics) = result {
+        if case .refused(let diagnostics, _) = result {
           refused[facts.commit] = diagnostics.map(\.code)
         }
       })

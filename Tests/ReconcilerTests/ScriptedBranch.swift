@@ -138,7 +138,7 @@ final class ScriptedBranch {
       options,
       finished: { [self] facts, result in
         switch result {
-        case .refused(let errors):
+        case .refused(let errors, _):
           lines.append(
             (nil, [name(facts.commit)], errors.first { $0.severity == .error }?.code.rawValue ?? "")
           )

@@ -105,6 +105,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   package var released: [String] = []
   /// True for an amendment that only applies the live files with a new scope.
   package var changesScope: Bool?
+  /// True if the commit doesn't concern this source, which has a filter. False in records of 0.14.0.
+  package var isUnrelated: Bool = false
 
   /// The stored `directory` of a source with a scope. No directory can have this name, so a reconciler of 0.13.0
   /// stops, instead of ignoring the scope.
@@ -178,7 +180,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     case appliedAt, prefix, signer, freezeOverride, branch, counts, earlier, credits, access,
       secrets, changes, lineage, rollout, directory, provenance, delegated, baseRevision, files,
       undoes, includes, replayEnd, gapEnd, cluster, holdsConsumers, sourceDirectory, declaredPrefix,
-      unmatched, released, changesScope, staged
+      unmatched, released, changesScope, staged, unrelated
   }
 
   public init(from decoder: any Decoder) throws {
@@ -197,6 +199,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     unmatched = try container.decodeIfPresent([String].self, forKey: .unmatched) ?? []
     released = try container.decodeIfPresent([String].self, forKey: .released) ?? []
     changesScope = try container.decodeIfPresent(Bool.self, forKey: .changesScope)
+    isUnrelated = try container.decodeIfPresent(Bool.self, forKey: .unrelated) ?? false
     staged = try container.decodeIfPresent([String].self, forKey: .staged)
     rollout = try container.decodeIfPresent(RolloutOutcome.self, forKey: .rollout)
     provenance = try container.decodeIfPresent(ProvenanceRecord.self, forKey: .provenance)
@@ -234,6 +237,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     if !unmatched.isEmpty { try container.encode(unmatched, forKey: .unmatched) }
     if !released.isEmpty { try container.encode(released, forKey: .released) }
     try container.encodeIfPresent(changesScope, forKey: .changesScope)
+    if isUnrelated { try container.encode(true, forKey: .unrelated) }
     try container.encodeIfPresent(staged, forKey: .staged)
     try container.encodeIfPresent(rollout, forKey: .rollout)
     try container.encodeIfPresent(provenance, forKey: .provenance)

@@ -32,6 +32,8 @@ public struct RefusalRecord: Hashable, Sendable, Codable {
   /// The time of the refusal in the format of RFC 3339; nil in records of versions that did not
   /// store it.
   public var refusedAt: String?
+  /// True if the commit doesn't concern the source, and only has the errors of earlier ones; otherwise nil.
+  package var isUnrelated: Bool?
 
   /// - Parameter tree: the files to quote; nil to quote none.
   public init(

@@ -87,6 +87,8 @@ public struct StateRecord: Hashable, Sendable, Codable {
   public static let namedKeys = 5
   /// For `frozen` and an emergency hold: a problem of the branch that waiting won't solve, for people.
   package var obstacle: String?
+  /// For `frozen`: true if no waiting commit concerns the source, so that the freeze is no problem; otherwise nil.
+  package var isIdle: Bool?
 
   public init(_ kind: Kind, _ message: String, since: String) {
     self.kind = kind

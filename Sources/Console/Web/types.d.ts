@@ -61,6 +61,7 @@ type CommitList = {
   totals: Record<string, number>;
   sources: string[];
   authors: string[];
+  hasUnrelated?: boolean;
   note?: string;
 };
 type TypeChange = { old?: string; new?: string };

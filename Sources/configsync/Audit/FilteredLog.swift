@@ -13,6 +13,8 @@ struct FilteredLog: Sendable {
     var first: Int64 = 1
     var last: Int64 = .max - 1
     var includesCorrections: Bool
+    /// True if a source's records of the commits that don't concern it count too.
+    var includesUnrelated: Bool = true
 
     fileprivate var prefix: [UInt8]? { keys.map { Array($0.prefix.utf8) } }
 
@@ -20,7 +22,8 @@ struct FilteredLog: Sendable {
       let isListed: Bool =
         entry.applied != nil
         || entry.correction.map { includesCorrections || $0.emergency != nil } == true
-      return isListed && author.map(entry.involves) ?? true
+      return isListed && (includesUnrelated || !entry.isUnrelated)
+        && author.map(entry.involves) ?? true
     }
   }
 
@@ -31,6 +34,9 @@ struct FilteredLog: Sendable {
   private(set) var hasMore: Bool = false
   /// Revisions of commits whose history was compacted, and whose records list only some of their keys.
   private(set) var undecided: [Int64] = []
+
+  /// True if a source of an entry has a filter, so that the number of its records says nothing about this list.
+  private(set) var omitsUnrelated: Bool = false
 
   /// True if no commit meets the conditions.
   var isEmpty: Bool { entries.isEmpty && undecided.isEmpty && !hasMore }
@@ -74,6 +80,9 @@ struct FilteredLog: Sendable {
     var isRetained: Bool = true
     let spans: [KeySpan]? = filter.keys?.spans
     while let entry = try await cursor.next(), entry.revision >= filter.first {
+      if !filter.includesUnrelated, entry.applied?.scope.only.isAll == false {
+        omitsUnrelated = true
+      }
       guard filter.admits(entry) else { continue }
       let matches: [ChangedKeys.Match] = spans?.map(entry.changedKeys.match) ?? [.yes]
       var match: ChangedKeys.Match = [.yes, .unknown].first(where: matches.contains) ?? .no

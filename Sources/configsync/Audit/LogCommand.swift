@@ -31,7 +31,7 @@ struct LogCommand: AsyncParsableCommand {
   var author: String?
   @Flag(
     help:
-      "Also list operators' decisions, drift corrections, the manual writes that they undid, and secret refreshes."
+      "Also list operators' decisions, drift corrections, the manual writes that they undid, secret refreshes, and commits that don't concern a source."
   )
   var all: Bool = false
   @Option(name: [.long, .customShort("n")], help: "The maximum number of commits to list.")
@@ -52,14 +52,17 @@ struct LogCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    let (rows, patches, rest) = try await cluster.withReadingClient { [self] client in
+    let (rows, patches, rest, sources) = try await cluster.withReadingClient { [self] client in
       let (log, selection): (FilteredLog, KeySelection?) = try await read(from: client)
       warnOfUndecided(log.undecided, changing: "keys under '\(selection?.prefix ?? "")'")
       let rows = try await self.rows(of: log, about: selection, in: client)
       let patches: [RevisionPatch] = try await RevisionPatch.all(
         of: patch ? rows.map(\.change) : [], about: selection, repository: repository,
         user: cluster.operatorName, in: client)
-      return (rows, patches, try await self.rest(of: log, in: client))
+      return (
+        rows, patches, try await self.rest(of: log, in: client),
+        try await self.sourceCount(in: client)
+      )
     }
     func printRows() {
       let details: [[String]] = rows.map(\.change).enumerated().map { index, change in
@@ -71,9 +74,13 @@ struct LogCommand: AsyncParsableCommand {
         return change.bodyLines + change.includedLines(limit: Self.includedCommits) + rollout
           + (patch ? patches[index].lines : [])
       }
+      let namesSources: Bool = sources > 1
       printTable(
-        headers: PrintedCommit.headers + ["KEYS", "MESSAGE"],
-        rows: rows.map { $0.change.cells + [$0.counts, $0.change.summary] }, coloring: 1,
+        headers: PrintedCommit.headers + (namesSources ? ["SOURCE"] : []) + ["KEYS", "MESSAGE"],
+        rows: rows.map { change, counts in
+          change.cells + (namesSources ? [printableLine(change.source ?? "-")] : [])
+            + [counts, change.summary]
+        }, coloring: 1,
         style: color.style(), details: details)
       if let rest { print(rest) }
     }
@@ -115,7 +122,7 @@ struct LogCommand: AsyncParsableCommand {
     }
     var filter = FilteredLog.Filter(
       source: source, author: author,
-      includesCorrections: all)
+      includesCorrections: all, includesUnrelated: all || form.output == .json)
     if let range {
       filter.first = try await client.lastRevision(until: range.after, of: source) + 1
       // The latest commit may not be live yet.
@@ -149,10 +156,16 @@ struct LogCommand: AsyncParsableCommand {
       .sorted { $0.0.revision > $1.0.revision }
   }
 
+  private func sourceCount(in client: ConfigClient) async throws -> Int {
+    source == nil ? try await client.records().sources().count : 1
+  }
+
   /// Returns a line about the older entries; nil if there are none.
   private func rest(of log: FilteredLog, in client: ConfigClient) async throws -> String? {
     guard log.hasMore else { return nil }
-    guard !all, [keys.argument?.text, since, until, author].allSatisfy({ $0 == nil }) else {
+    guard !all, [keys.argument?.text, since, until, author].allSatisfy({ $0 == nil }),
+      !log.omitsUnrelated
+    else {
       return "… and more"
     }
     let total: Int = try await client.records().latestCommits(0, of: source).total

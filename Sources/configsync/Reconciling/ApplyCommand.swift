@@ -185,7 +185,7 @@ struct ApplyAnswer: Encodable {
       subject = facts.subject
       switch result {
       case .applied(let revision, _): self.revision = revision
-      case .refused(let diagnostics):
+      case .refused(let diagnostics, _):
         findings = RefusalRecord(facts: facts, diagnostics: diagnostics).findings
       }
     }

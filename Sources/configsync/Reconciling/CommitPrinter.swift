@@ -35,7 +35,7 @@ final class CommitPrinter: Sendable {
   }
 
   func note(_ facts: CommitFacts, _ result: CommitResult) {
-    if case .refused(let findings) = result,
+    if case .refused(let findings, _) = result,
       refusals.withLock({ $0.updateValue(findings, forKey: facts.commit) }) == findings
     {
       return
@@ -49,9 +49,9 @@ final class CommitPrinter: Sendable {
         "revision \(revision)  \(commit)  +\(plan.puts.count) -\(plan.deletes.count)  \(author)  "
           + subject)
       for change in plan.access { print("  \(printableLine(change.text))") }
-    case .refused(let findings) where findings.map(\.code) == [.commitRejected]:
+    case .refused(let findings, _) where findings.map(\.code) == [.commitRejected]:
       print("skipped  \(commit)  \(printableLine(findings[0].message))")
-    case .refused(let findings):
+    case .refused(let findings, _):
       print("refused  \(commit)  \(author)  \(subject)")
       show(findings.filter { $0.severity == .error }, of: facts.commit)
     }

@@ -40,7 +40,7 @@ final class FilteredSource {
     let report: ReconcileReport = try await reconciler.run(
       options,
       finished: { [self] _, result in
-        if case .refused(let diagnostics) = result { dump(diagnostics, to: &log) }
+        if case .refused(let diagnostics, _) = result { dump(diagnostics, to: &log) }
       })
     log += "\(report)\n\(report.state.message)\n"
     return report

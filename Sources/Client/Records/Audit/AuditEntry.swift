@@ -23,6 +23,8 @@ package struct AuditEntry: Sendable {
   package var correction: CorrectionRecord? {
     if case .restored(let record) = event { record } else { nil }
   }
+  /// True if the commit doesn't concern the source. Lists for people leave it out by default.
+  package var isUnrelated: Bool { applied?.isUnrelated == true || refusal?.isUnrelated == true }
   package var facts: CommitFacts? { applied?.facts ?? refusal?.facts }
 
   package init(source: String, revision: Int64, event: Event, isReapplied: Bool = false) {

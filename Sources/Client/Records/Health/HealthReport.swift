@@ -149,6 +149,7 @@ package struct HealthReport: Sendable {
     case .rolloutStalled: return "rollout stalled"
     case .rolloutFailed: return "rollout failed"
     case .some: return (source.state?.kind ?? .stale).rawValue
+    case nil where source.state?.isIdle == true: return "frozen"
     case nil where source.head == nil: return "no commit"
     case nil where source.rollout?.phase == .approval: return "awaiting approval"
     case nil where source.rollout != nil: return "rolling out"

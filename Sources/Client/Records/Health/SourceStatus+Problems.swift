@@ -11,7 +11,7 @@ extension SourceStatus {
     if let refusal = breakingRefusal { problems.append(problem(of: refusal)) }
     if let emergency { problems.append(problem(of: emergency)) }
     if let found = state?.problem(of: name, scope: scope, needsForce: decision?.needsForce == true),
-      emergency == nil || found.cause != .suspended
+      state?.isIdle != true, emergency == nil || found.cause != .suspended
     {
       problems.append(found)
     }
@@ -31,7 +31,8 @@ extension SourceStatus {
 
   /// Returns the problems that `status` shows for the source, with their fixes; nil if it has none.
   package func obstacles(now: Int64) -> String? {
-    let found: [HealthProblem] = problems(now: now)
+    let idle: HealthProblem? = state?.isIdle == true ? state?.problem(of: name, scope: scope) : nil
+    let found: [HealthProblem] = problems(now: now) + [idle].compactMap(\.self)
     return found.isEmpty ? nil : found.map { "\($0.text) (fix: \($0.fix))" }.joined(separator: "; ")
   }
 
@@ -57,12 +58,16 @@ extension SourceStatus {
     ]
   }
 
+  /// The open refusals of the commits that concern the source.
+  private var ownRefusals: [RefusedCommit] { openRefusals.filter { $0.record.isUnrelated != true } }
+
   /// The refused commit that introduced the latest one's first error. Later commits only inherit it.
   package var breakingRefusal: RefusedCommit? {
-    guard let error: RefusalRecord.Finding = openRefusals.first?.record.findings.first else {
-      return openRefusals.first
+    let own: [RefusedCommit] = ownRefusals
+    guard let error: RefusalRecord.Finding = own.first?.record.findings.first else {
+      return own.first
     }
-    return openRefusals.prefix { refusal in
+    return own.prefix { refusal in
       refusal.record.findings.contains {
         ($0.code, $0.file, $0.message) == (error.code, error.file, error.message)
       }
@@ -132,7 +137,7 @@ extension SourceStatus {
 
   private func problem(of refusal: RefusedCommit) -> HealthProblem {
     let facts: CommitFacts = refusal.record.facts
-    let error: RefusalRecord.Finding? = (openRefusals.first ?? refusal).record.findings.first
+    let error: RefusalRecord.Finding? = (ownRefusals.first ?? refusal).record.findings.first
     let remedy: String =
       switch error.flatMap({ DiagnosticCode(rawValue: $0.code) }) {
       case .rolloutHeld:
@@ -146,7 +151,7 @@ extension SourceStatus {
       cause: .commitRefused, source: name,
       message: "source \(name) refused \(facts.commit.short) by "
         + "\(oneLine(facts.changeAuthor.name, bytes: HealthLimits.nameBytes)): \(oneLine(facts.title))",
-      detail: (openRefusals.first ?? refusal).firstFinding.map { oneLine($0) },
+      detail: (ownRefusals.first ?? refusal).firstFinding.map { oneLine($0) },
       fix:
         "\(remedy); 'configsync show \(facts.commit.short)' lists the errors"
     )

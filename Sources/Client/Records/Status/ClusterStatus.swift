@@ -105,6 +105,11 @@ package struct ClusterStatus: Sendable, Encodable {
       [
         source.scope.summary.map { "source \(source.name) has \($0)" },
         report.widerConsumers(of: source)?.note,
+        source.state.flatMap {
+          $0.isIdle == true
+            ? "source \(source.name) is frozen \(oneLine($0.message)), and none of its changes wait"
+            : nil
+        },
       ].compactMap(\.self)
     }
     consumerNotes = report.visitorNotes.map { "not counted: " + $0 } + report.undeclaredProgramNotes

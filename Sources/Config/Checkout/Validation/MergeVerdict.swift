@@ -39,6 +39,15 @@ package struct MergeVerdict: Sendable {
       return
     }
     let tip: CommitID = try await merge.source.resolve(merge.result.text)
+    var concern = SourceConcern(of: review, assuming: live)
+    concern.ignoredErrors = Self.signatureCodes
+    guard try await concern.includes(tip, since: merge.source.resolve(merge.target.text)) else {
+      compilation = compileValues(try await merge.source.tree(of: tip), cache: cache)
+      dismiss(compilation.diagnostics)
+      // This only chooses what a plan compares with, and must not fail the pull request.
+      if let live { before = (try? await review.predict(tip, on: live).before) ?? live }
+      return
+    }
     guard let live else {
       compilation = try await review.judge(tip, after: nil)
       if compilation.keySpace == nil, try merge.leavesSourceAlone(cache: cache) {
@@ -49,18 +58,8 @@ package struct MergeVerdict: Sendable {
       }
       return
     }
-    var prediction: CommitReview.Prediction = try await review.predict(tip, on: live)
-    let denials: [Diagnostic] = prediction.compilation.diagnostics.filter {
-      $0.code == .ownerDenied
-    }
-    if !denials.isEmpty, merge.isOpen {
-      var lenient: CommitReview = review
-      lenient.presumedApprovers = try Self.approvers(ofBotsIn: merge, lifting: denials, on: live)
-      if !lenient.presumedApprovers.isEmpty {
-        prediction = try await lenient.predict(tip, on: live)
-        presumedApprovers = lenient.presumedApprovers
-      }
-    }
+    let prediction: CommitReview.Prediction
+    (prediction, presumedApprovers) = try await Self.predict(tip, of: merge, on: live, by: review)
     compilation = prediction.compilation
     blocker = prediction.blocker
     before = prediction.before
@@ -126,6 +125,19 @@ package struct MergeVerdict: Sendable {
     } else if changes.contains(where: { $0.new?.secret != nil }) {
       assumptions.append("the reconciler can open its secrets")
     }
+  }
+
+  /// Predicts the merge. If `owners` denies a bot's commits, an owner is presumed to merge them.
+  private static func predict(
+    _ tip: CommitID, of merge: TrialMerge, on live: LiveFiles, by review: CommitReview
+  ) async throws -> (CommitReview.Prediction, presumedApprovers: [CommitID: [String]]) {
+    let strict: CommitReview.Prediction = try await review.predict(tip, on: live)
+    let denials: [Diagnostic] = strict.compilation.diagnostics.filter { $0.code == .ownerDenied }
+    guard !denials.isEmpty, merge.isOpen else { return (strict, [:]) }
+    var lenient: CommitReview = review
+    lenient.presumedApprovers = try approvers(ofBotsIn: merge, lifting: denials, on: live)
+    guard !lenient.presumedApprovers.isEmpty else { return (strict, [:]) }
+    return (try await lenient.predict(tip, on: live), lenient.presumedApprovers)
   }
 
   /// Returns the people who could merge it all, for each commit of a declared bot or of the console.

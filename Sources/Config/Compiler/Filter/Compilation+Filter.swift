@@ -1,6 +1,16 @@
-import ConfigModel
+package import ConfigModel
 
 extension Compilation {
+  /// The keys of the source; nil if errors leave any of them open.
+  package var completeKeys: KeySpace? {
+    guard keySpace == nil else { return keySpace }
+    let only: KeyFilter = settings.only
+    let hidesAny: Bool =
+      mayLackKeys || undeterminedKeys.contains(where: only.contains)
+      || unknownPrefixes.contains { only.overlaps(prefix: $0.inside) }
+    return hidesAny ? nil : partialKeys
+  }
+
   /// Returns the compilation as a source with a filter sees it. No other key remains in it.
   func restricted(to only: KeyFilter, cache: CompileCache) -> Compilation {
     guard !only.isAll else { return self }

@@ -84,6 +84,8 @@ struct PublishingRules {
     return (file.schemas + [own]).unique()
   }
 
+  func isPublished(_ path: String) -> Bool { name(ofPath: path).flatMap(encoding) != nil }
+
   /// Returns how the file is published, or nil if it is not published.
   func encoding(of name: String) -> Settings.Encoding? { encoding(of: name, by: rule(for: name)) }
 

@@ -25,20 +25,48 @@ package struct SourceInputs {
         others.append(file)
       }
     }
-    var found = Set(unread.map(\.path))
-    var byName: [String: [SourceTree.File]] = Dictionary(grouping: others) {
-      Self.name(of: $0.path)
-    }
-    while let reader: SourceTree.File = unread.popLast() {
-      guard
-        let mentioned: [SourceTree.File] = Self.take(mentionedBy: reader, from: &byName, in: tree)
-      else {
-        paths = nil
-        return
+    paths = Self.closure(of: unread, among: others, in: tree)
+  }
+
+  /// Returns true if any of some paths is a rule in a tree: a schema, a policy, a key file, or a file that one of them mentions.
+  ///
+  /// - Complexity: O(*n*) in the bytes of all inputs if a path has a structured format and is not published. Only a
+  ///   file of values can say whether that is its schema.
+  static func hasRule(among paths: [String], in tree: SourceTree, cache: CompileCache) -> Bool {
+    guard tree.hasSettings, let settings: Settings = readSettings(tree) else { return true }
+    let rules = PublishingRules(settings: settings)
+    let candidates: [String] = paths.filter { tree.file(at: $0) != nil && !rules.isPublished($0) }
+    guard !candidates.isEmpty else { return false }
+    if candidates.contains(where: { $0.hasSuffix(Settings.keyFileExtension) }) { return true }
+    let others: [SourceTree.File] = tree.files.filter { !rules.isPublished($0.path) }
+    var roots: [SourceTree.File] = others.filter { rules.isNamed($0.path) }
+    if candidates.contains(where: { FileParser.format(of: $0) != nil }) {
+      roots += SchemaIdentifiers(of: tree, cache).allPaths.compactMap(tree.file)
+      var schemas: [String: [SourceTree.File]] = Dictionary(
+        grouping: others.filter { FileParser.format(of: $0.path) != nil }
+      ) { name(of: $0.path) }
+      for file in tree.files where file.kind == .file && rules.isPublished(file.path) {
+        guard let named: [SourceTree.File] = take(mentionedBy: file, from: &schemas, in: tree)
+        else { return true }
+        roots += named
       }
+    }
+    return closure(of: roots, among: others, in: tree)?.isDisjoint(with: candidates) != true
+  }
+
+  /// Returns the paths of some files, and of all others that they mention, directly or not; nil if one can't be read.
+  private static func closure(
+    of roots: [SourceTree.File], among others: [SourceTree.File], in tree: SourceTree
+  ) -> Set<String>? {
+    var unread: [SourceTree.File] = roots
+    var found = Set(unread.map(\.path))
+    var byName: [String: [SourceTree.File]] = Dictionary(grouping: others) { name(of: $0.path) }
+    while let reader: SourceTree.File = unread.popLast() {
+      guard let mentioned: [SourceTree.File] = take(mentionedBy: reader, from: &byName, in: tree)
+      else { return nil }
       unread += mentioned.filter { found.insert($0.path).inserted }
     }
-    paths = found
+    return found
   }
 
   package func contains(_ path: String) -> Bool { paths?.contains(path) ?? true }

@@ -18,8 +18,9 @@ struct EventFilter: Hashable, Sendable {
     guard !prefixes.isAll else { return event }
     let staged: [String] = event.stagedPrefixes
     let own: [ConfigPath] = event.keys.filter { touches($0.text) }
-    guard !own.isEmpty || staged.contains(where: touches) || event.keys.isEmpty && staged.isEmpty
-    else { return nil }
+    // Other events without keys are about the source as a whole.
+    let isGeneral: Bool = event.keys.isEmpty && staged.isEmpty && event.kind != .applied
+    guard !own.isEmpty || staged.contains(where: touches) || isGeneral else { return nil }
     var selected: SourceEvent = event
     selected.keys = own + event.keys.filter { !touches($0.text) }
     return selected

@@ -80,6 +80,8 @@ public struct Announcer: Sendable {
     switch destination.address {
     case .status(_, let context):
       return event.status(context: context).map { .status($0.status, $0.commit) }
+    // A program that verifies signatures may count on getting every commit.
+    case .webhook where event.isUnrelated && destination.secretFile.isEmpty: return nil
     case .webhook:
       let delivery: String = UUID().uuidString.lowercased()
       let time: String = timestamp(secondsSince1970: now())
@@ -88,7 +90,8 @@ public struct Announcer: Sendable {
           event: event.kind.rawValue, delivery: delivery,
           body: try $0.body(source: source, time: time, delivery: delivery, link: link))
       }
-    case .dashboard where event.kind == .applied && event.keys.isEmpty: return nil
+    case .dashboard where event.isUnrelated || event.kind == .applied && event.keys.isEmpty:
+      return nil
     case .dashboard(let api):
       return try destination.filter.select(event).map {
         .dashboard(body: try $0.body(for: api.kind, source: source, link: link, now: now()))

@@ -18,6 +18,7 @@ public final class SourceFigures: Sendable {
     var revision: Int64 = 0
     var applied = 0
     var refused = 0
+    var isFreezeIdle: Bool = false
     var corrected = 0
     var drifted = 0
     var failures = 0
@@ -56,6 +57,7 @@ public final class SourceFigures: Sendable {
   var current: State {
     var current: State = state.withLock { $0 }
     current.causes = presence.causes(in: current.kind.flatMap { .init(rawValue: $0.rawValue) })
+    if current.isFreezeIdle { current.causes.remove(.frozen) }
     if current.isActive { current.causes.formUnion(current.rollouts.causes) }
     if current.kind != .stopped,
       !current.causes.isDisjoint(with: [.reconcilerFailing, .reconcilerStalled])
@@ -91,6 +93,7 @@ public final class SourceFigures: Sendable {
       switch outcome {
       case .finished(let report):
         (state.isActive, state.lastRun) = (true, now)
+        state.isFreezeIdle = report.isFreezeIdle
         if report.lookedForDrift {
           state.drifted = report.drift.reported.count + report.drift.contested.count
         }

@@ -144,9 +144,9 @@ struct PresencePublisher {
     if runs == 0 || state.hasRefusal || state.condition.isBehind {
       let records: RecordReader = RecordReader(
         EtcdRecordStore(process.client, reading: .linearizable))
-      let latest: RefusedCommit? = try await records.status(of: source)?.openRefusals.first
-      presence.update { $0.hasRefusal = latest != nil && state.condition.isBehind }
-      if let latest, !state.condition.isBehind {
+      let status: SourceStatus? = try await records.status(of: source)
+      presence.update { $0.hasRefusal = status?.breakingRefusal != nil && state.condition.isBehind }
+      if let latest: RefusedCommit = status?.openRefusals.first, !state.condition.isBehind {
         withdrawnThrough = latest.revision
         presence.changes.continuation.yield()
       }

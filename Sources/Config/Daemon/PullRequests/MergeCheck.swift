@@ -53,6 +53,9 @@ struct MergeCheck: Sendable {
     if verdict.isUnrelated, isUnchanged, let directory: String = source.directory {
       return status(.success, "no changes in \(directory)")
     }
+    if verdict.isUnrelated, !cache.only.isAll, !verdict.compilation.diagnostics.hasErrors {
+      return status(.success, "no changes to this source's keys or rules")
+    }
     if verdict.isUnrelated, verdict.compilation.keySpace == nil,
       !verdict.compilation.diagnostics.hasErrors
     {

@@ -89,7 +89,7 @@ public struct ReconcileOptions: Hashable, Sendable {
 public enum CommitResult: Sendable {
   case applied(revision: Int64, Plan)
   /// The commit is invalid or was rejected; the store keeps the last valid one.
-  case refused([Diagnostic])
+  case refused([Diagnostic], isUnrelated: Bool = false)
 }
 
 /// The durations of the parts of a run.
@@ -146,6 +146,17 @@ public struct ReconcileReport: Sendable {
   package var waitReason: WaitReason = .upToDate
   /// See `StateRecord.obstacle`.
   var obstacle: String?
+
+  /// True if the source has a filter, and no waiting commit concerns it.
+  var hasOnlyUnrelatedCommits: Bool = false
+  /// The latest waiting commit that concerns the source; nil unless the source is held.
+  var latestConcerning: CommitID?
+
+  /// True if a freeze is all that holds the source, and it holds no commit that concerns it.
+  package var isFreezeIdle: Bool {
+    state.kind == .frozen && hasOnlyUnrelatedCommits && obstacle == nil && staleness == nil
+      && secretProblem == nil && drift.openMessage == nil
+  }
 
   /// True if the changes of the latest commit are live, even if earlier commits still wait.
   package var isTipLive: Bool {

@@ -27,6 +27,8 @@ struct Publication {
   var replayEnd: CommitID?
   /// See `CommitRecord.changesScope`.
   var changesScope: Bool = false
+  /// True if the commit doesn't concern the source. Its revision may still correct drift.
+  var isUnrelated: Bool = false
 }
 
 /// Writes revisions, with their audit records.
@@ -102,6 +104,7 @@ struct RevisionWriter {
     record.staged = (inputs.rollout.settings ?? settings.rollout)?.folders
     record.files = publication.files
     record.replayEnd = publication.replayEnd
+    record.isUnrelated = plan.isUnrelated
     record.changesScope = publication.changesScope ? true : nil
     if publication.revert != nil && publication.files != nil
       || publication.changesScope && publication.files?.isAhead == true
@@ -130,6 +133,8 @@ struct RevisionWriter {
     plan.addPlaces(in: writes.keys, secrets.stage.access, hiding: former)
     plan.changes?.list(writes.marks.types)
     plan.access = writes.access?.differences ?? []
+    plan.isUnrelated =
+      publication.isUnrelated && plan.puts.isEmpty && plan.deletes.isEmpty && plan.access.isEmpty
     return plan
   }
 

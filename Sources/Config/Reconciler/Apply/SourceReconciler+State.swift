@@ -24,7 +24,8 @@ extension SourceReconciler {
   /// Records the state of the source if it has changed. A missing record means `running`.
   func note(
     _ state: (kind: StateRecord.Kind, message: String), of name: String,
-    lookedForDrift: Bool = true, drifted: [DriftedKey] = [], obstacle: String? = nil
+    lookedForDrift: Bool = true, drifted: [DriftedKey] = [], obstacle: String? = nil,
+    isIdle: Bool = false
   ) async throws {
     let key: String = ReservedKeys.state(of: name)
     let item = try await target.item(key)
@@ -32,11 +33,14 @@ extension SourceReconciler {
     let last: StateRecord? = item.flatMap { try? ReservedKeys.decode(from: $0.value) }
     if item == nil, state.kind == .running { return }
     let unchanged: StateRecord? = last.flatMap { isSame($0, state) ? $0 : nil }
-    if let unchanged, unchanged.obstacle == obstacle { return }
+    if let unchanged, unchanged.obstacle == obstacle, (unchanged.isIdle == true) == isIdle {
+      return
+    }
     // A run that did not compare the keys can't tell that the drift is over.
     if last?.kind == .drifted, state.kind == .running, !lookedForDrift { return }
     var record = StateRecord(state.kind, state.message, since: unchanged?.since ?? now)
     record.obstacle = obstacle.map { oneLine($0) }
+    record.isIdle = isIdle ? true : nil
     if state.kind == .drifted {
       record.keys = drifted.prefix(StateRecord.namedKeys).map {
         .init(key: $0.path.text, revision: $0.revision)

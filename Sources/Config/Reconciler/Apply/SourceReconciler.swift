@@ -77,7 +77,8 @@ public struct SourceReconciler: Sendable {
       let report = run.report
       try await note(
         report.state, of: opening.name, lookedForDrift: report.lookedForDrift,
-        drifted: report.drift.contested + report.drift.reported, obstacle: report.obstacle)
+        drifted: report.drift.contested + report.drift.reported, obstacle: report.obstacle,
+        isIdle: report.isFreezeIdle)
       return report
     }
   }

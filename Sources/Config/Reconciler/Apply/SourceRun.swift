@@ -58,7 +58,8 @@ final class SourceRun {
     if store.actual.hold != nil || store.actual.isScopePending { store.actual.forgetItems() }
     guard store.actual.mode != .suspended || options.plansAhead else {
       report = try await runner.run()
-      return describeStore()
+      describeStore()
+      return await describeWaitingCommits(by: runner.unrelated)
     }
     let isFirstRead: Bool = !store.actual.prefixes.contains(report.prefix)
     let looksForDrift: Bool = try await isDriftCheckDue()
@@ -92,6 +93,13 @@ final class SourceRun {
     if store.actual.head != nil, case .missing(let prefix) = store.actual.marks.permission {
       report.deniedMarks = prefix
     }
+    await describeWaitingCommits(by: runner.unrelated)
+  }
+
+  private func describeWaitingCommits(by unrelated: UnrelatedCommits) async {
+    guard report.state.kind != .running else { return }
+    report.latestConcerning = await unrelated.latestConcerning()
+    report.hasOnlyUnrelatedCommits = report.latestConcerning == nil
   }
 
   private func isDriftCheckDue() async throws -> Bool {

@@ -155,7 +155,9 @@ final class SourceStore {
   }
 
   /// Records that a commit was refused: once, and again if another commit was applied since.
-  func recordRefusal(_ findings: [Diagnostic], of facts: CommitFacts) async throws {
+  func recordRefusal(_ findings: [Diagnostic], of facts: CommitFacts, isUnrelated: Bool)
+    async throws
+  {
     guard !actual.refusals.contains(facts.commit) else { return }
     let key: String = ReservedKeys.refusals(of: actual.source) + facts.commit.text
     let former: Int64 = try await target.item(key)?.modRevision ?? 0
@@ -166,6 +168,7 @@ final class SourceStore {
     // An operator may reject a commit because its files can't be read.
     let tree = try? await inputs.source.tree(of: facts.commit)
     var record = RefusalRecord(facts: facts, diagnostics: findings, in: tree, refusedAt: inputs.now)
+    record.isUnrelated = isUnrelated ? true : nil
     // The record outlasts a later `auth enable`, which roles in Git foreshadow.
     let hasRoles: Bool = actual.access != nil || tree?.file(at: Settings.accessFileName) != nil
     if await target.restrictsAccess() || hasRoles || !inputs.scope.only.isAll {

@@ -5,6 +5,7 @@ import RecordModel
 /// Observes a source, asks `Backlog` for the next step and carries it out, until the answer is to wait.
 final class StepRunner {
   let observer: SourceObserver
+  let unrelated: UnrelatedCommits
   private let inputs: RunInputs
   private let store: SourceStore
   private let writer: RevisionWriter
@@ -32,6 +33,7 @@ final class StepRunner {
     records = GateRecords(inputs, store: store, memory: memory)
     candidates = CandidateWriter(
       inputs: inputs, store: store, secrets: writer.secrets, records: records, memory: memory)
+    unrelated = UnrelatedCommits(inputs: inputs, store: store, cache: cache)
     let reader = BacklogReader(inputs, cache: cache, validator: validator)
     observer = SourceObserver(
       CatchUpSearch(inputs: inputs, validator: validator),
@@ -289,15 +291,16 @@ final class StepRunner {
     // After a restore, the included commits were announced long ago.
     let announced: [CommitFacts] =
       store.actual.isCatchingUp && !inputs.options.plansAhead ? [] : publication.included
-    let (revision, plan) = try await writer.write(publication, with: writes)
+    let silent: Set<CommitID> = await unrelated.commits(of: publication)
+    var marked: Publication = publication
+    marked.isUnrelated = silent.contains(facts.commit)
+    let (revision, plan) = try await writer.write(marked, with: writes)
     conflicts = 0
     report.applied += announced.count + 1
     for facts in announced {
-      finished(
-        facts,
-        .applied(
-          revision: revision,
-          Plan(commit: facts.commit, puts: [], deletes: [], keyCount: plan.keyCount)))
+      var empty = Plan(commit: facts.commit, puts: [], deletes: [], keyCount: plan.keyCount)
+      empty.isUnrelated = silent.contains(facts.commit)
+      finished(facts, .applied(revision: revision, empty))
     }
     finished(facts, .applied(revision: revision, plan))
     observer.pass(publication.files?.commit ?? facts.commit)
@@ -335,7 +338,7 @@ final class StepRunner {
 
   private func wait(for reason: WaitReason, in backlog: Backlog) async throws {
     report.waitReason = reason
-    report.obstacle = try await obstacle(besides: reason, in: backlog)
+    report.obstacle = try await observer.reader.obstacle(besides: reason, in: backlog)
     let revisions: [PendingRevision] = backlog.staging == nil ? [] : backlog.revisions()
     if backlog.staging != nil { try await records.deleteRefusals(of: revisions) }
     try await reportRefusals(among: backlog.commits[...])
@@ -354,22 +357,6 @@ final class StepRunner {
     }
   }
 
-  /// Returns the value of `StateRecord.obstacle`.
-  private func obstacle(besides reason: WaitReason, in backlog: Backlog) async throws -> String? {
-    switch reason {
-    case .frozen:
-      return try await observer.reader.breakage(among: backlog.commits).map {
-        "the branch has not compiled since \($0.shortDescription)"
-      }
-    case .emergencyHold:
-      let keys: [ConfigPath] = backlog.commits.last { $0.revision != nil }?.conflicts ?? []
-      guard !keys.isEmpty else { return nil }
-      return
-        "the branch has since given \(shortList(of: Set(keys).sorted().map(\.text))) a third value"
-    default: return nil
-    }
-  }
-
   private func reportRefusals(among commits: ArraySlice<WaitingCommit>) async throws {
     let refused = Set(commits.filter { $0.errors != nil }.map(\.id))
     for commit in commits {
@@ -384,12 +371,15 @@ final class StepRunner {
 
   private func refuse(_ facts: CommitFacts, for errors: [Diagnostic]) async throws {
     guard !reported.contains(facts.commit) else { return }
-    try await store.recordRefusal(errors, of: facts)
+    // An operator's rejection is about this source, whatever the commit changes.
+    let isUnrelated: Bool =
+      store.actual.rejections[facts.commit] == nil ? await unrelated.contains(facts.commit) : false
+    try await store.recordRefusal(errors, of: facts, isUnrelated: isUnrelated)
     reported.insert(facts.commit)
     candidates.memory.unrefused.remove(facts.commit)
     report.refused += 1
     let shown: [Diagnostic] = store.withholding(errors, in: facts.commit)
     if facts.commit == inputs.tip { report.tipFindings = shown }
-    finished(facts, .refused(shown))
+    finished(facts, .refused(shown, isUnrelated: isUnrelated))
   }
 }

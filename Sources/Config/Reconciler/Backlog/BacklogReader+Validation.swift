@@ -72,9 +72,25 @@ extension BacklogReader {
     chain.judge.live.add(LiveFiles(id))
   }
 
+  /// Returns the value of `StateRecord.obstacle`.
+  func obstacle(besides reason: WaitReason, in backlog: Backlog) async throws -> String? {
+    switch reason {
+    case .frozen:
+      return try await breakage(among: backlog.commits).map {
+        "the branch has not compiled since \($0.shortDescription)"
+      }
+    case .emergencyHold:
+      let keys: [ConfigPath] = backlog.commits.last { $0.revision != nil }?.conflicts ?? []
+      guard !keys.isEmpty else { return nil }
+      return
+        "the branch has since given \(shortList(of: Set(keys).sorted().map(\.text))) a third value"
+    default: return nil
+    }
+  }
+
   /// Returns the commit since which the branch does not compile; nil if its latest commit does. A freeze puts off all
   /// other validation.
-  func breakage(among commits: [WaitingCommit]) async throws -> CommitFacts? {
+  private func breakage(among commits: [WaitingCommit]) async throws -> CommitFacts? {
     guard let tip: CommitID = commits.last?.id else { return nil }
     if let known = cache.breakage, known.tip == tip { return known.commit }
     var found: CommitFacts?

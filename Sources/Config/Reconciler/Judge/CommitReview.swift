@@ -196,7 +196,7 @@ public struct CommitReview: Sendable {
     return new.reversed()
   }
 
-  private func inputs(to tip: CommitID) -> RunInputs {
+  func inputs(to tip: CommitID) -> RunInputs {
     var options = ReconcileOptions(requiresSignatures: requiresSignatures)
     options.takesUnchecked = true
     options.presumedApprovers = presumedApprovers

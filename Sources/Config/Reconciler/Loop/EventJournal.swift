@@ -22,6 +22,9 @@ public final class EventJournal: Sendable {
     var rollouts: RolloutNews = RolloutNews()
     /// True if the last `running` event came during a rollout, so that none has said "in sync" yet.
     var owesSync: Bool = false
+    /// The last state that was news for people, with the latest waiting commit that concerned the source.
+    var announced: (kind: SourceEvent.Kind, message: String, concerning: CommitID?)?
+    var isLastUnrelated: Bool = false
   }
 
   /// Limit of `held`; beyond it, the oldest commits are dropped.
@@ -45,14 +48,16 @@ public final class EventJournal: Sendable {
       event = SourceEvent(
         .applied, "applied as revision \(revision): \(puts) put, \(deletes) deleted")
       (event.revision, event.puts, event.deletes) = (revision, puts, deletes)
+      event.isUnrelated = plan.isUnrelated
       event.keys = (plan.puts.map(\.path) + plan.deletes).sorted()
       // The refusals so far were relative to the previous head.
       state.withLock { $0.refused = ToldRefusals() }
-    case .refused(let findings):
+    case .refused(let findings, let isUnrelated):
       let errors = findings.filter { $0.severity == .error }
       event = SourceEvent(.refused, errors.first.map(EventJournal.line) ?? "refused")
       event.message += countOfOthers(in: errors)
       event.findings = findings
+      event.isUnrelated = isUnrelated
       let message = event.message
       guard state.withLock({ $0.refused.add(facts.commit, message) }) else { return }
     }
@@ -183,10 +188,10 @@ public final class EventJournal: Sendable {
       note(
         .running, isTold ? message : "in the store", commit: isTold ? nil : report.head,
         rollout: rollout)
-    case .suspended: note(.suspended, now.message, commit: waiting)
-    case .frozen: note(.frozen, now.message, commit: waiting)
-    case .stale: note(.stale, now.message, commit: waiting)
-    case .stopped: note(.stopped, now.message, commit: waiting)
+    case .suspended: note(.suspended, now.message, commit: waiting, after: report)
+    case .frozen: note(.frozen, now.message, commit: waiting, after: report)
+    case .stale: note(.stale, now.message, commit: waiting, after: report)
+    case .stopped: note(.stopped, now.message, commit: waiting, after: report)
     }
   }
 
@@ -202,7 +207,7 @@ public final class EventJournal: Sendable {
 
   private func note(
     _ kind: SourceEvent.Kind, _ message: String, commit: CommitID?, keys: [ConfigPath] = [],
-    rollout: RolloutStatus? = nil
+    rollout: RolloutStatus? = nil, after report: ReconcileReport? = nil
   ) {
     let news = state.withLock { state -> (isNews: Bool, commit: CommitID?) in
       // The reason for a refusal must stay visible: a later state of the source does not name that
@@ -229,7 +234,27 @@ public final class EventJournal: Sendable {
     var event = SourceEvent(kind, oneLine(message), commit: news.commit)
     event.keys = keys
     event.rollout = rollout
+    event.isUnrelated = isUnrelated(event, after: report)
     tell(event)
+  }
+
+  /// Returns true if a state is only reported for a commit that doesn't concern the source, or ends such a state.
+  private func isUnrelated(_ event: SourceEvent, after report: ReconcileReport?) -> Bool {
+    state.withLock { state in
+      let wasUnrelated: Bool = exchange(&state.isLastUnrelated, with: true)
+      if let report, !report.isTipLive, report.latestConcerning != report.tip {
+        let isKnown: Bool =
+          state.announced.map { $0 == (event.kind, event.message, report.latestConcerning) }
+          ?? false
+        if isKnown || report.isFreezeIdle { return true }
+      }
+      if event.kind == .running, wasUnrelated, state.announced?.kind == .running {
+        return true
+      }
+      state.announced = (event.kind, event.message, report?.latestConcerning)
+      state.isLastUnrelated = false
+      return false
+    }
   }
 
   private static func line(_ finding: Diagnostic) -> String {

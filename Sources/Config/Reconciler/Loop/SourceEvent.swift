@@ -62,6 +62,8 @@ public struct SourceEvent: Sendable {
   package var isStatusOnly: Bool = false
   /// True if the commit's status already says more than this event would.
   package var keepsStatus: Bool = false
+  /// True if the only news is a commit that doesn't concern the source. People are not notified of it.
+  package var isUnrelated: Bool = false
 
   /// For the refusal that follows a failed rollout: that rollout.
   var failedRollout: RolloutRecord?

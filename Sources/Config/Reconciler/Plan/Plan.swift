@@ -26,6 +26,8 @@ public struct Plan: Hashable, Sendable {
   var changes: ChangesRecord?
   /// The refused commits whose whole changes go live with this one.
   var formerlyRefused: [CommitFacts] = []
+  /// See `CommitRecord.isUnrelated`.
+  var isUnrelated: Bool = false
 }
 
 /// Compares a commit's keys with those in the store. `Plan.add` adds the puts of keys with secrets.

@@ -167,7 +167,7 @@ extension SourceReconciler {
       options,
       finished: { facts, result in
         var findings: [RefusalRecord.Finding] = []
-        if case .refused(let diagnostics) = result {
+        if case .refused(let diagnostics, _) = result {
           findings = RefusalRecord(facts: facts, diagnostics: diagnostics).findings
         }
         // A plan file does not contain trailers, and `apply` compares it with a new plan.

@@ -18,6 +18,8 @@ extension CommitReview {
     package var isHeld: Bool = false
     /// An earlier commit whose recorded refusal this one is assumed to fix.
     package var presumedFix: CommitFacts?
+    /// The rejected commits whose staged changes keep this one from going live.
+    var holders: Set<CommitID> = []
   }
 
   /// Validates a commit after all others that follow some live files.
@@ -52,10 +54,24 @@ extension CommitReview {
       compilation: compilation, before: before, after: simulation.files, blocker: holder,
       isHeld: holder != nil)
     prediction.inherited = errors
+    prediction.holders = Set(simulation.backlog.holds.all.map(\.commit))
     if holder == nil {
       (prediction.blocker, prediction.inherited) = await origin(of: errors, in: simulation.backlog)
     }
     return prediction
+  }
+
+  /// Returns a commit that a person has rejected, and that would go live with the one at the tip of the branch.
+  package func rejectedCommit(publishedBy tip: CommitID) async throws -> CommitFacts? {
+    guard let live: LiveFiles = facts?.live, facts?.rejections.isEmpty == false else { return nil }
+    let result: SourceTree = try await source.tree(of: tip)
+    guard try await rejectedCommit(publishedBy: result, upTo: tip, after: live.commit) != nil,
+      compileValues(result, cache: cache).keySpace != nil,
+      case let prediction = try await predict(tip, on: live),
+      !prediction.after.reverts.contains(tip)
+    else { return nil }
+    return try await rejectedCommit(
+      publishedBy: result, upTo: tip, after: prediction.before.commit, except: prediction.holders)
   }
 
   /// Returns a rejected commit with a change of keys, settings or permissions that some files have, and that is not live.
@@ -64,7 +80,8 @@ extension CommitReview {
   ///
   /// - Parameter tip: the latest commit that may be the rejected one.
   package func rejectedCommit(
-    publishedBy result: SourceTree, upTo tip: CommitID, after live: CommitID
+    publishedBy result: SourceTree, upTo tip: CommitID, after live: CommitID,
+    except held: Set<CommitID> = []
   )
     async throws -> CommitFacts?
   {
@@ -74,7 +91,8 @@ extension CommitReview {
     for commit in try await newCommits(after: live, to: tip).reversed() {
       // An operator may reject a commit because its files can't be read.
       guard let rejection: RejectionRecord = facts.rejections[commit], rejection.retriedFrom == nil,
-        commit != facts.failedCommit, let new: SourceTree = try? await source.tree(of: commit)
+        commit != facts.failedCommit, !held.contains(commit),
+        let new: SourceTree = try? await source.tree(of: commit)
       else { continue }
       let rejected: CommitFacts = try await source.facts(of: commit)
       let old: SourceTree = try await source.tree(of: rejected.parents.first ?? live)

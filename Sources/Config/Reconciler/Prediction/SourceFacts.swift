@@ -10,6 +10,7 @@ package struct SourceFacts: Hashable, Sendable {
   package private(set) var rejections: [CommitID: RejectionRecord] = [:]
   /// The rollout settings that replace those of configsync.yaml; nil if there are none, or if they are unknown.
   package var ownRollout: RolloutSettings?
+  private(set) var ignoresAccess: Bool = false
   /// The commit that has failed the latest rollout.
   private(set) var failedCommit: CommitID?
   /// The errors of the waiting commits that the reconciler has refused.
@@ -19,9 +20,18 @@ package struct SourceFacts: Hashable, Sendable {
   /// Creates the facts of a source of which only the live commit is known.
   package init(live: CommitID?) { self.live = live.map { LiveFiles($0) } }
 
+  /// Creates the facts that a reconciler has during a run.
+  init(of actual: ActualState, inputs: RunInputs) {
+    live = actual.liveFiles
+    rejections = actual.rejections
+    ownRollout = inputs.rollout.settings
+    ignoresAccess = inputs.scope.ignoresAccess
+  }
+
   package init(of status: SourceStatus, in records: RecordReader) async throws {
     store = (status.name, records)
     live = status.liveFiles
+    ignoresAccess = status.scope.ignoresAccess
     rejections = try await records.latestRejections(of: status.name)
     failedCommit = status.rollout?.record.failure?.commit
     refusals = status.openRefusals.reduce(into: [:]) {

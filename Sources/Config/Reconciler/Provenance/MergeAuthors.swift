@@ -24,6 +24,11 @@ struct MergeAuthors {
   func authorship(
     of pending: PendingCommits, since base: CommitID, signatures: [CommitID: SignatureVerdict]?
   ) async throws -> Authorship {
+    // Some checks read the keys of other sources, such as that of copied secrets.
+    guard cache.only.isAll else {
+      return try await MergeAuthors(source: source, cache: cache.unfiltered).authorship(
+        of: pending, since: base, signatures: signatures)
+    }
     var found = Authorship()
     var authors: [CommitID: Authorship.Author] = [:]
     let approvers: [Approval: [String]] = try await pending.approvers(given: signatures)

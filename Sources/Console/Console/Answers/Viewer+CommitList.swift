@@ -13,6 +13,8 @@ extension Viewer {
     var sources: [String]
     /// The authors of the latest commits.
     var authors: [String]
+    /// True if a source has a filter, and so records commits that don't concern it; otherwise nil.
+    var hasUnrelated: Bool?
     /// A warning that the filter may have missed commits; nil if it has not.
     var note: String?
   }
@@ -41,6 +43,7 @@ extension Viewer {
       if let seconds: Int64 = entry?.seconds, seconds < since ?? .min || seconds > until ?? .max {
         return false
       }
+      if entry?.isUnrelated == true, query["unrelated"] == "hidden" { return false }
       var row: CommitRow = row
       if let author = query["author"], entry?.involves(author) == true { row.author = author }
       return wants(row)
@@ -52,7 +55,7 @@ extension Viewer {
     }
   }
 
-  /// Answers `commits?source&author&path&result&since&until&after&limit&values`.
+  /// Answers `commits?source&author&path&result&since&until&after&limit&values&unrelated`.
   func commits(_ query: Query) async throws -> CommitList {
     let since: Int64? = try query.time("since")?.lowerBound
     let until: Int64? = try query.time("until")?.upperBound
@@ -86,6 +89,7 @@ extension Viewer {
         (latest.flatMap { [$0.author, $0.mergedBy] } + [query["author"]]).compactMap(\.self)
       ).sorted()
         .fitting(10_000))
+    list.hasUnrelated = sources.contains { !$0.status.scope.only.isAll } ? true : nil
     if query["values"] != nil { try await addValues(to: &search) }
     let fitting: [CommitRow] = try search.rows.fitting()
     list.next = fitting.count < search.rows.count ? fitting.last?.revision : search.next
@@ -195,7 +199,10 @@ extension Viewer {
   private func totals(
     of search: CommitSearch, waiting: [CommitRow], latest: [CommitRow]
   ) async throws -> [String: Int] {
-    guard search.since == nil, search.until == nil else { return [:] }
+    // The records are counted without being read, so their number includes unrelated commits.
+    let hidesAny: Bool =
+      search.query["unrelated"] == "hidden" && sources.contains { !$0.status.scope.only.isAll }
+    guard search.since == nil, search.until == nil, !hidesAny else { return [:] }
     let isWhole: Bool = latest.count < ConsoleLimits.nearbyEntries
     var totals: [String: Int] = [:]
     for row in waiting + (isWhole ? latest.filter(search.wants) : []) {

@@ -7,7 +7,7 @@ import { changedValues } from '../values.js';
 import { count, day, hour, number, short, timeAgo, zone } from '../words.js';
 
 /** @param {Query} wanted */
-const load = (wanted) => get('commits', { ...wanted, values: 1 });
+const load = (wanted) => get('commits', { unrelated: 'hidden', ...wanted, values: 1 });
 
 /** @param {Commit} c @param {boolean} isNewest true for the newest refusal, whose finding is unfolded */
 function entry(c, isNewest) {
@@ -112,6 +112,12 @@ function filters(found, wanted) {
     ),
     timeField('since', 'From', wanted),
     timeField('until', 'To', wanted),
+    found.hasUnrelated &&
+      h(
+        'label.small',
+        h('input', { name: 'unrelated', type: 'checkbox', value: 'shown', checked: wanted.unrelated === 'shown' }),
+        " Include other sources' commits",
+      ),
     h('span.small.dim', `Time zone: ${zone}`),
     h('a', { href: exportPage(wanted) }, 'Export CSV'),
     Object.keys(wanted).length > 0 && h('a', { href: '#/commits' }, 'Clear'),

@@ -140,7 +140,7 @@ function sources(status) {
 /** @param {Status} status */
 async function draw(status) {
   const [{ commits }, overview] = await Promise.all([
-    get('commits', { result: 'applied', limit: 7 }),
+    get('commits', { result: 'applied', unrelated: 'hidden', limit: 7 }),
     services().catch(problem),
   ]);
   const { headline, issues, unchecked } = status.report;

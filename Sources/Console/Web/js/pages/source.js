@@ -52,7 +52,7 @@ function facts(source, sync) {
 async function draw(name, status) {
   const [{ source, sync }, { commits }] = await Promise.all([
     get('source', { name }),
-    get('commits', { source: name, limit: 7 }),
+    get('commits', { source: name, unrelated: 'hidden', limit: 7 }),
   ]);
   const problems = status.report.issues.filter((found) => found.source === name && needsCard(found, [source]));
   return h(
