@@ -26,10 +26,6 @@ struct PeerSourcesTests {
     try await peers.fate(ofCommit: id(number).short, searching: nil, except: excluded)
   }
 
-  private func status(_ name: String) async throws -> SourceStatus {
-    try #require(try await store.reader.status(of: name))
-  }
-
   @Test func aCommitIsLiveOnceEveryPeerHasIt() async throws {
     try apply(1, in: "production")
     try apply(1, in: "staging")
@@ -79,21 +75,12 @@ struct PeerSourcesTests {
     #expect(try await !peers.sources(outside: "/production/", among: "staging").isPublished)
   }
 
-  @Test func aChangeCoversTheSourcesOfItsKeys() async throws {
-    try apply(1, in: "production")
+  @Test func anotherClustersSourceIsFoundByItsFiles() async throws {
+    try apply(7, in: "payments")
+    try apply(1, in: "release") { $0.branch = "release" }
     try apply(1, in: "staging")
-    let staging: SourceStatus = try await status("staging")
-    let others: [SourceStatus] = try await peers.peers(of: staging)
-    func coverage(_ keys: String...) -> ChangeCoverage {
-      ChangeCoverage(of: keys.map { ConfigPath(key: $0) }, for: staging, peers: others)
-    }
-    #expect(
-      coverage("/production/a", "/staging/a").sources.map(\.name) == ["staging", "production"])
-    #expect(coverage("/staging/a").filters == [staging.scope.only])
-    #expect(coverage("/staging/a").warning == nil)
-    #expect(coverage("/dev/a").sources.isEmpty)
-    #expect(coverage("/dev/a", "/staging/a").warning == "this cluster doesn't publish /dev/a")
-    #expect(coverage("/dev/a", "/staging/a").filters == [.all])
+    let files = FollowedFiles(repository: nil, branch: "main", directory: nil, commit: id(1))
+    #expect(try await peers.sources(following: [files]).map(\.name) == ["staging"])
   }
 
   @Test func onlyAFilterMakesAConsumerTooWide() throws {

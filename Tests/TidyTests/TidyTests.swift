@@ -125,13 +125,14 @@ import Testing
     ],
     "ServerSettings": [
       "OpenID", "Compiler", "ConfigModel", "Encryption", "Foundation", "HostSystem", "KeyServices",
+      "TextCoding",
     ],
     "Bootstrap": [
       "Checkout", "Reconciler", "StoreModel", "Crypto",
       "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient", "Daemon", "Encryption",
       "Foundation",
       "GitSource", "HostSystem",
-      "Identity", "Jsonnet", "KeyServices", "Records", "Sealing", "ServerSettings",
+      "Identity", "Jsonnet", "KeyServices", "OpenID", "Records", "Sealing", "ServerSettings",
     ],
     "KubernetesSink": [
       "ConfigModel", "RecordModel", "ConfigSyncClient", "Foundation", "HostSystem", "KeyServices",
@@ -176,6 +177,13 @@ import Testing
   private static let confined = [
     "CYAML": ["Compiler/Parse/"], "CTOML": ["Compiler/Parse/"], "CBuildID": ["CacheStorage/"],
     "CCrypt": ["EtcdAPI/Auth/"], "CJsonnet": ["Jsonnet/Worker/"],
+  ]
+
+  /// The files of the CLI that read a commit's fate. None of them delivers a commit, and the list must not grow.
+  private static let fateReaders: [String] = [
+    "configsync/Audit/HistoryPoint+Resolving.swift",
+    "configsync/Audit/ShowCommand.swift",
+    "configsync/Rollouts/RolloutControl.swift",
   ]
 
   private static let fileLines = 400
@@ -231,6 +239,21 @@ import Testing
       }
     }
     #expect(targets == Set(Self.imports.keys), "the list names the targets that there are")
+  }
+
+  /// Logic in the CLI has no unit tests. `Operations` decides where a commit goes, and whether it is live.
+  @Test func theCLILeavesDeliveryToOperations() throws {
+    var readers: Set<String> = []
+    for source in try Self.targetSources() where source.target == "configsync" {
+      let decides: Bool = source.lines.contains {
+        $0.mentions(
+          "CommitFate", ".fate(", "CommitTracker", "PeerSources", "ReachedSources",
+          "ChangeForecast",
+          "LiveCheck", "DeliveryBranch", "RollbackPlanner(", ".push(")
+      }
+      if decides { readers.insert(source.path) }
+    }
+    #expect(readers.sorted() == Self.fateReaders)
   }
 
   @Test func filesAndFunctionsKeepTheirSize() throws {

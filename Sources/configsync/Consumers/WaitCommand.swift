@@ -53,36 +53,23 @@ struct WaitCommand: AsyncParsableCommand {
   /// The time after which a commit that no source has seen is worth a note.
   static let quietPeriod: Duration = .seconds(3)
 
+  /// The number of printed states that are not printed again.
+  private static let rememberedStages: Int = 16
+
   /// The state after the last look, which is shown when the time is over.
   final class Progress: Sendable {
     let rollout = Mutex<Adoption?>(nil)
     let obstacle = Mutex("the cluster has not responded")
-    /// The last state of the commit's rollout that was printed.
-    let stage: Mutex<String?> = Mutex(nil)
+    /// The latest states that were printed. Those of several clusters alternate.
+    let stages: Mutex<[String]> = Mutex([])
     /// The commit of the revision, and the consumers that are not ready, with their commits.
     let names: Mutex<(commit: CommitID?, consumers: [ConsumerRecord]?)> = Mutex((nil, nil))
-    let clone: GitRepository? = try? GitRepository(environment("REPO", "."))
     let start: ContinuousClock.Instant = .now
-    /// Polls are timed in whole seconds, so only one after this time has surely begun after the command.
-    let startTime: String = timestamp(secondsSince1970: ReconcilerClock.system.now() + 1)
     let notes = Mutex<Set<String>>([])
-    /// The result of the one sync that a source is asked for.
-    let syncs = Mutex<[String: Bool]>([:])
-    /// The checkout of `configsync dev`, once the store has a source; the inner value is nil for a real cluster.
-    let checkout = Mutex<FollowedCheckout??>(nil)
-    private let looks = Mutex<Int>(0)
-
-    /// A commit that stays unknown may have shared a revision long ago, so one look searches far back.
-    func nextSearchLimit() -> Int? {
-      looks.withLock { count in
-        count += 1
-        return count == 5 ? nil : CommitFate.recentEntries
-      }
-    }
   }
 
   var revision: String { point.name ?? "HEAD" }
-  var mayBeCommit: Bool { revision.count >= 7 && revision.allSatisfy(\.isHexDigit) }
+  var mayBeCommit: Bool { StoreWait.mayBeCommit(revision) }
 
   var isTime: Bool { if case .time = HistoryPoint(revision) { true } else { false } }
 
@@ -109,10 +96,11 @@ struct WaitCommand: AsyncParsableCommand {
     let isDecided = try await cluster.withClient { [self] client in
       let isDecided: Bool = try await withThrowingTaskGroup(of: Bool.self) { group in
         group.addTask {
-          while try await !look(client, progress) {
-            try await Task.sleep(for: SidecarLimits.lookPause)
+          do {
+            return try await wait(client, progress)
+          } catch let error as ClientError where error.cause == .permissionDenied {
+            throw denial(error)
           }
-          return true
         }
         group.addTask {
           try await Task.sleep(for: timeout.duration)
@@ -141,12 +129,50 @@ struct WaitCommand: AsyncParsableCommand {
     if rollout?.rejecting.isEmpty == false { throw CommandFailure(.no, "") }
   }
 
+  /// Waits for the store, and then for the consumers.
+  ///
+  /// - Returns: false if the time is up.
+  private func wait(_ client: ConfigClient, _ progress: Progress) async throws -> Bool {
+    if !isTime {
+      let session: ClusterSession = cluster.session(of: client)
+      let prefix: StoreWait.ConsumerPrefix = {
+        try await consumerPrefix(in: client).map(ConfigKeys.folder)
+      }
+      let store = StoreWait(
+        for: revision, in: source, consumers: consumers == nil ? nil : prefix,
+        clone: try? GitRepository(environment("REPO", "."))
+      ) { note($0, progress) }
+      guard
+        let reached: Int64 = try await store.revision(
+          in: session, of: cluster.group(around: session), until: progress.start + timeout.duration)
+      else { return false }
+      progress.rollout.withLock { $0 = Adoption(of: reached) }
+    }
+    while try await !look(client, progress) { try await Task.sleep(for: SidecarLimits.lookPause) }
+    return true
+  }
+
+  /// Returns the prefix that `--consumers` stands for; nil without the flag, or if a relative name matches no key.
+  private func consumerPrefix(in client: ConfigClient) async throws -> String? {
+    guard let consumers, !consumers.hasPrefix("/") else { return consumers }
+    return try await KeyArgument(consumers).selection(in: client)?.prefix
+  }
+
+  private func denial(_ error: ClientError) -> CommandFailure {
+    CommandFailure(
+      .unknown,
+      printableLine(error.detail.map { $0 + ": " } ?? "")
+        + "this user must be able to read \(ReservedKeys.sources)"
+        + (consumers.map { printableLine(", \(ReservedKeys.consumers(of: $0)) and \($0)") } ?? ""))
+  }
+
   /// - Returns: true if the wait is over.
   private func look(_ client: ConfigClient, _ progress: Progress) async throws -> Bool {
     do {
-      var known = progress.rollout.withLock { $0 }
-      if known == nil { known = try await reached(client, progress).map(Adoption.init) }
-      guard var rollout = known else { return false }
+      var rollout: Adoption =
+        if let known: Adoption = progress.rollout.withLock({ $0 }) { known } else {
+          Adoption(of: try await client.revision(named: revision, of: source))
+        }
       let consumers: String? = try await consumerPrefix(in: client) ?? consumers
       if let consumers { try await rollout.look(at: consumers, client) }
       progress.rollout.withLock { [rollout] in $0 = rollout }
@@ -178,13 +204,6 @@ struct WaitCommand: AsyncParsableCommand {
       try Task.checkCancellation()
       progress.obstacle.withLock { $0 = error.description }
       return false
-    } catch let error as ClientError where error.cause == .permissionDenied {
-      throw CommandFailure(
-        .unknown,
-        printableLine(error.detail.map { $0 + ": " } ?? "")
-          + "this user must be able to read \(ReservedKeys.sources)"
-          + (consumers.map { printableLine(", \(ReservedKeys.consumers(of: $0)) and \($0)") } ?? "")
-      )
     }
   }
 
@@ -247,14 +266,23 @@ struct WaitCommand: AsyncParsableCommand {
     return true
   }
 
-  /// Prints the state of the commit's rollout if it has changed.
-  func note(_ stage: String, _ progress: Progress) {
-    progress.obstacle.withLock { $0 = stage }
-    let isNew: Bool = progress.stage.withLock { last in
-      defer { last = stage }
-      return last != stage
+  private func note(_ notice: StoreWait.Notice, _ progress: Progress) {
+    switch notice {
+    case .delay(let text) where .now > progress.start + Self.quietPeriod, .obstacle(let text):
+      note(text, progress)
+    case .delay(let text), .silence(let text): progress.obstacle.withLock { $0 = text }
+    case .remark(let text): printError("configsync: " + printableLine(text))
     }
-    if isNew { printError("configsync: \(printableLine(stage))") }
+  }
+
+  /// Prints the state of the commit's rollout if it has changed.
+  private func note(_ stage: String, _ progress: Progress) {
+    progress.obstacle.withLock { $0 = stage }
+    let isNew: Bool = progress.stages.withLock { recent in
+      defer { recent = recent.filter { $0 != stage }.suffix(Self.rememberedStages - 1) + [stage] }
+      return !recent.contains(stage)
+    }
+    if isNew { printError("configsync: " + printableLine(ClusterOptions.addressing(stage))) }
   }
 
   private func show(_ rollout: Adoption, _ progress: Progress) {

@@ -1,5 +1,6 @@
 import HostSystem
 import Logging
+import Records
 import Synchronization
 
 extension ClusterOptions {
@@ -20,6 +21,12 @@ extension ClusterOptions {
     guard let used: ResolvedConnection = firstUsed.withLock({ $0 }), let name = used.contextName
     else { return nil }
     return "note: this command used context '\(name)' (\(used.endpoints))"
+  }
+
+  /// Makes the commands in a message name a source, and the context with which this process has connected.
+  static func addressing(_ message: String, source: String? = nil) -> String {
+    PrintedCommands(source: source, context: firstUsed.withLock { $0?.contextName })
+      .completing(message)
   }
 
   /// The cluster, for a question after the command has connected.

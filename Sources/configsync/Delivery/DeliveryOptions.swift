@@ -1,5 +1,6 @@
 import ArgumentParser
 import GitSource
+import Operations
 
 /// The flags that say how the commit of `rollback` or `set` gets to a source.
 struct DeliveryOptions: ParsableArguments {
@@ -41,8 +42,9 @@ struct DeliveryOptions: ParsableArguments {
 
   var sourceName: String? { source ?? OperatorOptions.environmentSource }
 
-  /// True if a flag says how the commit gets to the remote.
-  var namesRemote: Bool { push || pullRequest != nil }
+  /// Nil unless a flag says how the commit gets to the remote.
+  var route: Delivery.Route? { pullRequest.map { .pullRequest($0) } ?? (push ? .push : nil) }
+  var namesRemote: Bool { route != nil }
 
   @Sendable private static func provider(named name: String) throws -> ForgeKind {
     guard let kind = ForgeKind(rawValue: name), StatusAddress.kinds.contains(kind) else {

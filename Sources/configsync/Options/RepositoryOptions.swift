@@ -1,5 +1,6 @@
 public import ArgumentParser
 import CacheStorage
+import Checkout
 import Compiler
 import ConfigModel
 import Foundation
@@ -76,20 +77,6 @@ struct FolderOptions: ParsableArguments {
 }
 
 extension GitRepository {
-  /// Opens the source at `path`, or else the one nearest to a location.
-  ///
-  /// - Throws: `CommandFailure` with exit code 2.
-  static func nearest(to location: String, path: SourceDirectory?) throws -> GitRepository {
-    do {
-      let opened = try GitRepository(location, directory: path ?? .root)
-      let directory: SourceDirectory = path ?? opened.nearestSource(to: location)
-      return directory == opened.directory
-        ? opened : try GitRepository(location, directory: directory)
-    } catch {
-      throw CommandFailure(.unknown, "\(error)")
-    }
-  }
-
   /// Returns the tree of a revision or the working tree, in which the source's directory must exist.
   ///
   /// - Throws: `CommandFailure` with exit code 2.

@@ -1,3 +1,4 @@
+import Checkout
 import Compiler
 import ConfigModel
 import Foundation

@@ -37,17 +37,18 @@ extension RollbackCommand {
     let rollback = try await EmergencyRollback(
       for: request, of: StoredSource(status: status, records: client.records()),
       clone: clone, reading: { try await store.items(under: $0, at: $1) })
-    var report = RollbackReport(source: status.name, preview: rollback.preview, form: form)
+    let report = RollbackReport(source: status.name, preview: rollback.preview, form: form)
     if rollback.hold != nil {
       report.printPreview(title: nil)
       guard !dryRun else { return try report.finishDryRun() }
       try confirm("Write this to source \(status.name), bypassing Git", preview: rollback.preview)
     }
     let outcome: EmergencyRollback.Outcome? = try await deliver(rollback, to: client)
-    report.isLive = true
     guard let outcome, let hold: EmergencyHold = rollback.hold else {
       if rollback.preview.manualStep != nil { report.printPreview(title: nil) }
-      return try report.finishUnchanged("live: the keys already have the values of that rollback")
+      return try report.finish(
+        .unchanged(
+          rollback.preview, otherwise: "live: the keys already have the values of that rollback"))
     }
     // The rollback has succeeded, even if its advice can't be read.
     let fix: String =
@@ -62,14 +63,14 @@ extension RollbackCommand {
       rollback.undoesTakeover
         ? "source \(status.name) is suspended: commit these values, and then run 'configsync resume --source \(status.name) --reason TEXT --force'"
         : "source \(status.name) is suspended until its branch has this rollback: \(fix)")
-    report.revision = outcome.revision
     try report.finish(
-      "live: revision \(outcome.revision) restores these keys as of "
-        + (hold.lostCommit.map { "commit \($0.short)" } ?? "revision \(hold.revision)"))
+      DeliveryOutcome(
+        live: "live: revision \(outcome.revision) restores these keys as of "
+          + (hold.lostCommit.map { "commit \($0.short)" } ?? "revision \(hold.revision)"),
+        revision: outcome.revision))
     // A reconciler withdraws the rollout in its next run.
     guard !outcome.hasReleasedCanaries,
-      (try? await client.sync(status.name, by: cluster.operatorName, timeout: Delivery.syncTimeout))
-        == nil
+      await cluster.session(of: client).sync(status.name) == nil
     else { return }
     throw CommandFailure(
       .unknown,

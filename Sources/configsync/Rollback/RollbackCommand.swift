@@ -80,15 +80,10 @@ struct RollbackCommand: AsyncParsableCommand {
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   var name: String? { commit ?? to }
-  var namesDelivery: Bool { flags.namesRemote }
-  var isInteractive: Bool { form.isInteractive }
-  var delivery: Delivery {
-    Delivery(
-      noun: "rollback", flags: flags, git: git, cluster: cluster,
-      prefersRemote: namesDelivery || isInteractive || yes || dryRun, bypassesGit: emergency,
-      offlineAdvice:
-        ". If the Git server is down, run 'configsync rollback --emergency --reason TEXT'")
-  }
+  private var namesDelivery: Bool { flags.namesRemote }
+  private var isInteractive: Bool { form.isInteractive }
+  /// True if the user has seen or will see the preview, so that the rollback needs no flag to be pushed.
+  private var isAttended: Bool { isInteractive || yes || dryRun }
 
   func validate() throws {
     try OperatorOptions.validate(source: flags.source, reason: reason, by: nil)
@@ -102,38 +97,31 @@ struct RollbackCommand: AsyncParsableCommand {
       throw ValidationError("specify a commit to revert, or a commit to restore with --to")
     }
     if keepSecrets, to == nil { throw ValidationError("--keep-secrets requires --to") }
-    guard flags.branch == nil || delivery.prefersRemote else {
+    guard flags.branch == nil || namesDelivery || isAttended else {
       throw ValidationError("--branch requires --push; otherwise, check out the branch instead")
     }
   }
 
   func run() async throws {
+    let route: Delivery.Route =
+      emergency ? .store : flags.route ?? (isAttended ? .remoteIfAny : .currentBranch)
+    let delivery = Delivery(
+      of: .rollback, by: route, flags: flags, git: git, cluster: cluster, form: form)
+    var source: String?
     do {
       try await ForegroundGit.allowingPrompts {
-        let found: Delivery.Resolution = try await delivery.resolve(by: clues)
+        let found: Delivery.Resolution = try await RollbackDelivery.resolve(
+          through: delivery, request: request)
+        source = found.status?.name
         let request: RollbackRequest = try request(in: found.repository)
         if emergency { return try await rollBackWithoutGit(request, in: found) }
-        try await rollBack(request, at: delivery.site(of: found))
+        try await rollBack(RollbackDelivery(request, for: found, through: delivery))
       }
     } catch {
-      throw Delivery.failure(of: error)
+      guard var failure = CommandFailure.ofDelivery(error) as? CommandFailure else { throw error }
+      failure.description = ClusterOptions.addressing(failure.description, source: source)
+      throw failure
     }
-  }
-
-  private func clues(in clone: GitRepository?) throws -> Delivery.Clues {
-    var clues = Delivery.Clues(
-      needsCluster: true, isRelativeToStore: true,
-      isRelativeToHead: name?.hasPrefix("HEAD") == true, isRestore: to != nil)
-    switch try request(in: clone).point {
-    case .revision(let number): clues.revision = number
-    case .time, nil: break
-    case .commit(let name), .name(let name):
-      // A clone that is behind gets the commit only with the fetch.
-      clues.commit = try? clone?.resolve(name)
-      clues.needsCluster = withWaiting
-      clues.isRelativeToStore = false
-    }
-    return clues
   }
 
   /// Reads the flags. A branch, tag or commit of the clone takes precedence over a number or time.
@@ -180,5 +168,4 @@ struct RollbackCommand: AsyncParsableCommand {
       throw CommandFailure(.no, "nothing was changed")
     }
   }
-
 }

@@ -28,20 +28,32 @@ struct RollbackReport {
   let preview: RollbackPreview
   let form: OutputOptions
   var commit: CommitID?
-  var pushed: Bool = false
-  var pullRequest: String?
-  var isLive: Bool = false
-  var revision: Int64?
-  /// The end of a last line that says that the rollback is live.
-  var remark: String = ""
+  private var handover: Handover = .nothing
+
+  init(source: String?, preview: RollbackPreview, form: OutputOptions) {
+    self.source = source
+    self.preview = preview
+    self.form = form
+  }
+
+  mutating func add(_ handover: Handover, of published: CommitID) {
+    self.handover = handover
+    commit = published
+    if handover.isPushed { say("pushed") }
+    guard case .proposed(_, isNew: false) = handover else { return }
+    commit = nil
+    say("a pull request for this rollback is open already")
+  }
 
   func say(_ line: String) {
-    if form.output == .text { print(printableLine(line)) }
+    if form.output == .text {
+      print(printableLine(ClusterOptions.addressing(line, source: source)))
+    }
   }
 
   func printPreview(title: String?) {
     guard form.output == .text else { return }
-    if let title { say(title) }
+    if let title { print(printableLine(title)) }
     if let changes: [RollbackPreview.Change] = preview.changes {
       let rows: [ChangeTable.Row] = changes.map {
         ChangeTable.Row(key: $0.key, old: $0.old, new: $0.new, types: $0.types)
@@ -52,20 +64,11 @@ struct RollbackReport {
     for warning in preview.allWarnings { say("warning: " + warning) }
   }
 
-  /// Ends a rollback that has nothing to write.
-  ///
-  /// - Throws: `CommandFailure` if the store has other values nonetheless.
-  mutating func finishUnchanged(_ message: String) throws {
-    isLive = preview.manualStep == nil
-    try finish(preview.manualStep.map { "not live: no commit is left to undo. " + $0 } ?? message)
-    if !isLive { throw CommandFailure(.no, "") }
-  }
+  func finishDryRun() throws { try finish(DeliveryOutcome("dry run: nothing was changed")) }
 
-  func finishDryRun() throws { try finish("dry run: nothing was changed") }
-
-  /// - Parameter summary: the last line, which says whether the rollback is live.
-  func finish(_ summary: String) throws {
-    let message: String = summary + (isLive ? remark : "")
+  /// - Throws: `CommandFailure` if the outcome is a failure.
+  func finish(_ outcome: DeliveryOutcome) throws {
+    let message: String = ClusterOptions.addressing(outcome.message, source: source)
     let changes: [Change]? = preview.changes?.map { change in
       Change(
         key: change.key, old: change.old.map { PrintedValue($0) },
@@ -74,8 +77,9 @@ struct RollbackReport {
     let answer = Answer(
       source: source, commit: commit, changes: changes, access: preview.access,
       notes: preview.notes,
-      warnings: preview.allWarnings, pushed: pushed, pullRequest: pullRequest,
-      live: isLive, revision: revision, message: message)
+      warnings: preview.allWarnings, pushed: handover.isPushed, pullRequest: handover.pullRequest,
+      live: outcome.isLive, revision: outcome.revision, message: message)
     try form.show(answer) { say(message) }
+    try outcome.exit()
   }
 }

@@ -33,16 +33,12 @@ struct EditReport {
   private let directory: SourceDirectory
   private let form: OutputOptions
   private let style: HumanRenderer.Style
-  var source: String?
-  var commit: CommitID?
-  /// The branch that has got the commit; nil if it was not pushed.
-  var pushedTo: String?
-  var pullRequest: String?
-  /// The revision at which the change went live; nil if it has not.
-  private(set) var revision: Int64?
-  /// Nil if no source was found for the change.
-  var coverage: ChangeCoverage?
-  var forecasts: [ChangeForecast] = []
+  private var source: String?
+  /// Nil unless the commit was pushed, or is that of a new pull request.
+  private var commit: CommitID?
+  private var handover: Handover = .nothing
+  /// Nil for an edit of the working tree.
+  private var plan: EditDelivery.Plan?
 
   init(
     _ edit: KeyEdit, message: EditMessage, in directory: SourceDirectory, form: OutputOptions,
@@ -55,13 +51,21 @@ struct EditReport {
     self.style = style
   }
 
-  var pushed: Bool { pushedTo != nil }
+  mutating func add(_ plan: EditDelivery.Plan, of source: String?, after handover: Handover) {
+    self.plan = plan
+    self.source = source
+    self.handover = handover
+    switch handover {
+    case .nothing, .proposed(_, isNew: false): commit = nil
+    case .committed, .pushed, .proposed(_, isNew: true): commit = plan.newCommit
+    }
+  }
 
   private var changes: [VisibleChange] {
     let diff: KeySpaceDiff = edit.diff
     return diff.visible(
       given: (edit.before.diagnostics, edit.after.diagnostics),
-      declassified: Declassification(in: diff)) + forecasts.flatMap(\.carried).uniqued(by: \.key)
+      declassified: Declassification(in: diff)) + (plan?.carried ?? [])
   }
 
   /// The warnings that the edit adds.
@@ -78,7 +82,7 @@ struct EditReport {
         + (hint.map { "; " + $0 } ?? "")
     }
       + edit.warnings
-      + [coverage?.warning].compactMap(\.self) + forecasts.flatMap(\.warnings).uniqued(by: \.self)
+      + (plan?.warnings ?? [])
   }
 
   func printChanges() {
@@ -99,22 +103,20 @@ struct EditReport {
       print(printableLine("\(directory.prefix + file) has no values left, and is deleted"))
     }
     for warning in warnings { print("warning: " + printableLine(warning)) }
-    if let pushedTo, let commit { print("pushed \(commit.short) to '\(printableLine(pushedTo))'") }
-    if pullRequest != nil, commit == nil { print("a pull request for this change is open already") }
-  }
-
-  /// Ends the report of a change whose commit was applied.
-  mutating func finish(_ check: LiveCheck.Result, appliedAt applied: Int64?, remark: String = "")
-    throws
-  {
-    revision = check.doubt == nil ? applied : nil
-    let advice: String =
-      check.doubt == nil ? "" : "; 'configsync history KEY' shows who changed them"
-    try finish(check.summary(appliedAt: applied) + advice + remark)
+    if case .pushed(let branch) = handover, let commit {
+      print("pushed \(commit.short) to '\(printableLine(branch))'")
+    }
+    if case .proposed(_, isNew: false) = handover {
+      print("a pull request for this change is open already")
+    }
   }
 
   /// - Parameter message: the last line, which says what is left to do.
-  func finish(_ message: String) throws {
+  func finish(_ message: String) throws { try finish(DeliveryOutcome(message)) }
+
+  /// - Throws: `CommandFailure` if the outcome is a failure.
+  func finish(_ outcome: DeliveryOutcome) throws {
+    let message: String = ClusterOptions.addressing(outcome.message)
     let changes: [Change] = changes.map { change in
       Change(
         key: change.key.text, old: change.old.map { PrintedValue($0.value) },
@@ -125,9 +127,10 @@ struct EditReport {
     let answer = Answer(
       source: source, commit: commit, changes: changes,
       files: edit.files.map { directory.prefix + $0 }, warnings: warnings,
-      pushed: pushed, pullRequest: pullRequest, live: revision != nil, revision: revision,
-      message: message)
+      pushed: handover.isPushed, pullRequest: handover.pullRequest, live: outcome.isLive,
+      revision: outcome.revision, message: message)
     try form.show(answer) { print(printableLine(message)) }
+    try outcome.exit()
   }
 
   private func place(of key: ConfigPath) -> KeyEdit.Place? {

@@ -3,6 +3,7 @@ import Compiler
 import ConfigModel
 import Foundation
 import GitSource
+import Operations
 
 /// Carries out `set`, `unset` or `secret seal`: in the working tree, or as a commit for the remote.
 struct KeyEditor {
@@ -20,60 +21,61 @@ struct KeyEditor {
     message = options.commitMessage
   }
 
-  var flags: DeliveryOptions { options.flags }
-  var form: OutputOptions { options.form }
-  var cluster: ClusterOptions { options.cluster }
-  var dryRun: Bool { options.dryRun }
-
-  var delivery: Delivery {
-    Delivery(
-      noun: "change", flags: flags, git: options.git, cluster: cluster,
-      prefersRemote: flags.namesRemote, requiresProvider: true, guessesNoBranch: true)
-  }
+  private var flags: DeliveryOptions { options.flags }
+  private var dryRun: Bool { options.dryRun }
 
   func run() async throws {
     do {
-      guard flags.namesRemote else { return try await editWorkingTree() }
-      try await ForegroundGit.allowingPrompts { try await publish() }
+      guard let route: Delivery.Route = flags.route else { return try await editWorkingTree() }
+      try await ForegroundGit.allowingPrompts { try await publish(by: route) }
+    } catch let invalid as InvalidEdit {
+      throw failure(of: invalid)
     } catch {
-      throw Delivery.failure(of: error)
+      throw CommandFailure.ofDelivery(error)
     }
   }
 
-  /// Returns the edit of some files, whose history is not checked yet.
-  func edit(_ tree: SourceTree, of repository: GitRepository, cache: CompileCache) throws -> KeyEdit
-  {
-    try repository.requireSingleSource(in: tree)
-    let edit: KeyEdit
-    do {
-      edit = try KeyEdit(request, in: tree, cache: cache, sealer: sealer)
-    } catch let error as EditableFile.Problem {
-      throw CommandFailure(.no, "nothing was written: " + printableLine(error.description))
-    }
-    try check(edit.after, of: edit, in: repository)
-    return edit
-  }
-
-  /// - Throws: `CommandFailure` after printing the errors of the edited files.
-  func check(_ compilation: Compilation, of edit: KeyEdit, in repository: GitRepository) throws {
-    guard compilation.keySpace == nil else { return }
-    var errors: Compilation = compilation
-    errors.diagnostics.removeAll { $0.severity != .error }
+  /// Prints the errors of the edited files.
+  private func failure(of invalid: InvalidEdit) -> CommandFailure {
+    let (edit, errors) = (invalid.edit, invalid.compilation)
     printError(
-      render(
-        errors, of: edit.tree, in: repository.directory, options.color.style(of: STDERR_FILENO)))
+      render(errors, of: edit.tree, in: invalid.directory, options.color.style(of: STDERR_FILENO)))
     let needsConsent: Bool =
       !edit.unsetKeys.isEmpty && errors.diagnostics.contains { Self.pruneCodes.contains($0.code) }
-    throw CommandFailure(
+    return CommandFailure(
       .no,
       "nothing was written, because "
         + (edit.before.keySpace == nil ? "the files are invalid" : "the result would be refused")
         + (needsConsent && !message.allowsPrune ? ". If this is intended, pass --allow-prune" : ""))
   }
 
-  func report(of edit: KeyEdit, in repository: GitRepository) -> EditReport {
+  private func report(of edit: KeyEdit, in repository: GitRepository) -> EditReport {
     EditReport(
-      edit, message: message, in: repository.directory, form: form, style: options.color.style())
+      edit, message: message, in: repository.directory, form: options.form,
+      style: options.color.style())
+  }
+
+  /// Makes the edit on top of the remote's branch, and pushes or proposes it.
+  private func publish(by route: Delivery.Route) async throws {
+    let editing: EditDelivery = try await EditDelivery(
+      request, message: message, sealer: sealer,
+      through: Delivery(
+        of: .change, by: route, flags: flags, git: options.git, cluster: options.cluster,
+        form: options.form), cache: CompileCache(for: .review))
+    var plan: EditDelivery.Plan = try await editing.plan()
+    let handover: Handover = dryRun ? .nothing : try await editing.publish(&plan)
+    var report: EditReport = report(of: plan.edit, in: editing.repository)
+    report.add(plan, of: editing.sourceName(of: plan), after: handover)
+    if plan.newCommit != nil || !plan.edit.warnings.isEmpty
+      || flags.wait && plan.coverage.warning != nil
+    {
+      report.printChanges()
+    }
+    guard !dryRun else {
+      return try report.finish(
+        plan.newCommit == nil ? editing.unchanged.message : "dry run: nothing was changed")
+    }
+    try await report.finish(editing.outcome(of: plan, after: handover))
   }
 
   private func editWorkingTree() async throws {
@@ -88,14 +90,14 @@ struct KeyEditor {
     flock(lock, LOCK_EX)
     let cache = CompileCache(for: .review)
     let tree: SourceTree = try await JudgedTree.workingTree(of: repository)
-    let edit: KeyEdit = try edit(tree, of: repository, cache: cache)
+    let edit: KeyEdit = try repository.edit(tree, for: request, sealer: sealer, cache: cache)
     var report: EditReport = report(of: edit, in: repository)
     guard !edit.files.isEmpty else {
       report.printChanges()
       return try report.finish("Nothing to change: the files have these values.")
     }
     let judged = try await JudgedTree(workingTreeOf: repository, edited: edit.tree, cache)
-    try check(judged.compilation, of: edit, in: repository)
+    try InvalidEdit.check(judged.compilation, of: edit, in: repository)
     // A working tree has no message that could give consent, so these guards only warn here.
     let guards: [Diagnostic] = judged.compilation.diagnostics.filter {
       !edit.unsetKeys.isEmpty && Self.pruneCodes.contains($0.code)

@@ -24,17 +24,17 @@ import Testing
   @Test func neitherCommandPublishesARejectedCommit() async throws {
     let harmful: CommitID = try await shop.ship("web/b", "bad")
     let rejected: CommitID = try await shop.shipRejected("db/a", "wrong", by: "bo")
-    let forecast: ChangeForecast = try await shop.preview(setting: "web/a", to: "new").forecast
+    let (_, commit, forecast) = try await shop.preview(setting: "web/a", to: "new")
     #expect(forecast.carried.map(\.key.text) == ["/db/a"])
     let errors: [OperationError?] = [
-      #expect(throws: OperationError.self) { try forecast.checkRejections() },
+      try await shop.rejections(publishedBy: commit).first?.refusal,
       await #expect(throws: OperationError.self) {
         try await shop.rollback(.undo(.name(harmful.text)))
       },
     ]
     for error in errors { #expect(error?.description.contains(rejected.short) == true) }
-    let replacing: ChangeForecast = try await shop.preview(setting: "db/a", to: "right").forecast
-    #expect(replacing.rejected == nil)
+    let (_, fix, replacing) = try await shop.preview(setting: "db/a", to: "right")
+    #expect(try await shop.rejections(publishedBy: fix).isEmpty)
     #expect(
       replacing.warnings == [
         "this replaces values of commits that are not live yet: \(rejected.short) by bo"
@@ -46,8 +46,8 @@ import Testing
       "access.yaml": "apiVersion: configsync/v1\nroles: {db: [{prefix: /db/, access: read}]}\n"
     ])
     let rejected: CommitID = try await shop.shipRejected("db/a", "old")
-    #expect(
-      try await shop.preview(setting: "web/a", to: "new").forecast.rejected?.commit == rejected)
+    let commit: CommitID = try await shop.preview(setting: "web/a", to: "new").commit
+    #expect(try await shop.rejections(publishedBy: commit).map(\.commit.commit) == [rejected])
   }
 
   @Test func aSecretInTheSameDocumentConfirmsNothing() async throws {
@@ -79,7 +79,8 @@ import Testing
     let failed: CommitID = try await shop.ship("pay/a", "bad", by: "bo")
     try await shop.failRollout()
     let (_, commit, forecast) = try await shop.preview(setting: "web/a", to: "new")
-    #expect(forecast.compilation.keySpace != nil && forecast.rejected == nil)
+    #expect(forecast.compilation.keySpace != nil)
+    #expect(try await shop.rejections(publishedBy: commit).isEmpty)
     #expect(forecast.warnings.first?.contains("until \(failed.short) by bo") == true)
     try shop.git.run("merge", "-q", "--ff-only", commit.text)
     try await shop.reconcile()

@@ -128,6 +128,7 @@ private final class PredictionGame {
     let key: String = pick(["web/a", "web/b", "pay/a", "db/a"])
     events.append("set \(key)")
     let (edit, commit, forecast) = try await shop.preview(setting: key, to: newValue())
+    let rejections: Int = try await shop.rejections(publishedBy: commit).count
     let outcome: Outcome = try await outcome {
       try shop.git.run("merge", "-q", "--ff-only", commit.text)
     }
@@ -136,7 +137,7 @@ private final class PredictionGame {
       outcome.isLive == (forecast.compilation.keySpace != nil && !isHeld), "\(forecast.warnings)")
     guard outcome.isLive else { return }
     try #require(Set(["/" + key] + forecast.carried.map(\.key.text)) == outcome.changed)
-    try #require((forecast.rejected != nil) == publishesRejected(outcome))
+    try #require((rejections > 0) == publishesRejected(outcome))
     try #require(await shop.liveCheck(of: edit) == .live)
   }
 

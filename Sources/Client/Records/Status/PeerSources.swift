@@ -25,6 +25,17 @@ package struct PeerSources: Sendable {
     return found
   }
 
+  /// Returns the sources that follow any of some files, sorted by name. The files may be those of another cluster's source.
+  package func sources(following files: [FollowedFiles]) async throws -> [SourceStatus] {
+    var found: [SourceStatus] = []
+    for source in try await statuses(except: []) {
+      for followed in files where found.last?.name != source.name && mayFollow(source, followed) {
+        if try await sharesRepository(source, with: followed) { found.append(source) }
+      }
+    }
+    return found
+  }
+
   /// Returns the fate of a commit that is live in one source: it stays live only if all of that source's peers have it.
   ///
   /// - Parameters:
@@ -94,31 +105,39 @@ package struct PeerSources: Sendable {
   }
 
   private func isPeer(_ other: SourceStatus, of source: SourceStatus) async throws -> Bool {
-    guard !(source.scope.only.isAll && other.scope.only.isAll),
-      other.registration?.retirement == nil, mayShareBranch(source, other),
-      other.head == nil || other.headRecord?.directory == source.headRecord?.directory
-    else { return false }
-    if other.repository != nil, other.repository == source.repository { return true }
-    // A source that is only applied with `apply` records no repository, but its commits identify that.
-    if [source, other].allSatisfy({ ($0.head?.commit).map(isInClone) == true }) { return true }
-    for (first, second) in [(source, other), (other, source)] {
-      guard let head: CommitID = first.head?.commit else { continue }
-      if try await records.fate(
-        ofCommit: head.text, in: second.name, searching: CommitFate.recentEntries) != .pending
-      {
-        return true
-      }
+    let files = FollowedFiles(of: source)
+    guard !(source.scope.only.isAll && other.scope.only.isAll), mayFollow(other, files) else {
+      return false
     }
-    return false
+    if try await sharesRepository(other, with: files) { return true }
+    return try await hasRecord(of: other.head?.commit, in: source)
   }
 
-  /// Returns false if two sources are known to follow different branches, or only one follows a tag or commit.
-  private func mayShareBranch(_ first: SourceStatus, _ second: SourceStatus) -> Bool {
-    let isPinned: [Bool] = [first, second].map { $0.registration != nil && $0.branch == nil }
-    let names: [String] = [first, second].compactMap {
+  /// Returns false if a source is retired, or is known to follow another directory, branch, tag or commit.
+  private func mayFollow(_ source: SourceStatus, _ files: FollowedFiles) -> Bool {
+    let own = FollowedFiles(of: source)
+    let branches: [String] = [own, files].compactMap {
       $0.branch == "HEAD" ? defaultBranch : $0.branch
     }
-    return isPinned[0] == isPinned[1] && Set(names).count <= 1
+    return source.registration?.retirement == nil && own.isPinned == files.isPinned
+      && Set(branches).count <= 1 && (source.head == nil || own.directory == files.directory)
+  }
+
+  private func sharesRepository(_ source: SourceStatus, with files: FollowedFiles) async throws
+    -> Bool
+  {
+    if source.repository != nil, source.repository == files.repository { return true }
+    // A source that is only applied with `apply` records no repository, but its commits identify that.
+    if [source.head?.commit, files.commit].allSatisfy({ $0.map(isInClone) == true }) {
+      return true
+    }
+    return try await hasRecord(of: files.commit, in: source)
+  }
+
+  private func hasRecord(of commit: CommitID?, in source: SourceStatus) async throws -> Bool {
+    guard let commit else { return false }
+    return try await records.fate(
+      ofCommit: commit.text, in: source.name, searching: CommitFate.recentEntries) != .pending
   }
 
   /// Returns true if a source has no record of a commit because it started with a later one.

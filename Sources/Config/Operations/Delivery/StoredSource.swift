@@ -15,7 +15,7 @@ package struct StoredSource: Sendable {
   private static let recordCount: Int = 2
 
   package let status: SourceStatus
-  let records: RecordReader
+  package let records: RecordReader
   /// For reading the live keys and the store's limits; nil skips those checks.
   let store: (any ConfigTarget)?
 

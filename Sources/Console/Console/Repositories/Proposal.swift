@@ -111,9 +111,28 @@ struct Proposal: Sendable {
     return paragraphs.compactMap(\.self).joined(separator: "\n\n")
   }
 
-  /// Predicts the fate of an edit or of a branch's merge.
+  /// Returns the proposal with warnings about the rejected commits that it would publish, in any source of the cluster.
   ///
-  /// - Throws: `OperationError` if an edit would publish a rejected commit.
+  /// - Throws: `OperationError` if an edit would publish one.
+  func checkingRejections(
+    around stored: StoredSource, in repository: GitRepository, _ cache: CompileCache
+  ) async throws -> Proposal {
+    let reach: ReachedSources = await ReachedSources(
+      of: [stored.status], clone: repository,
+      in: ClusterGroup(current: ClusterSession(records: stored.records)))
+    // The planner has checked a rollback against its own source.
+    let rejections = try await reach.rejections(
+      publishedBy: verdict.facts.commit, among: isRollback ? reach.others : nil, in: repository,
+      cache: cache)
+    if case .edit = order.wish, let first: ReachedSources.Rejection = rejections.found.first {
+      throw first.refusal
+    }
+    var checked: Proposal = self
+    checked.warnings += rejections.found.map(\.warning) + rejections.warnings + reach.warnings
+    return checked
+  }
+
+  /// Predicts the fate of an edit or of a branch's merge.
   private static func forecast(
     of commit: CommitID, making edit: KeyEdit?, for order: Order,
     requiringSignatures requiresSignatures: Bool,
@@ -130,11 +149,7 @@ struct Proposal: Sendable {
       review.requiresSignatures = requiresSignatures
       return (try await review.judge(history.resolve(commit.text), on: order.live).diagnostics, [])
     }
-    if edit != nil { try forecast.checkRejections() }
-    return (
-      forecast.compilation.diagnostics,
-      forecast.warnings + [forecast.rejectionWarning].compactMap(\.self)
-    )
+    return (forecast.compilation.diagnostics, forecast.warnings)
   }
 
   /// - Throws: `ConsoleError` if an edit sets or copies a key that the source doesn't publish.

@@ -125,14 +125,21 @@ actor SourceRepository {
       if case .merge(let branch) = wish {
         order.merged = try clone.repository.resolve("refs/heads/" + branch)
       }
-      let known: Proposal? = proposals.last { $0.order == order }
+      var proposal: Proposal? = proposals.last { $0.order == order }
       // A rollback also depends on the time, so it is planned again.
-      if let known, !known.isRollback, try await known.facts == stored.facts() { return known }
-      let made = try await Proposal(
-        order, requiringSignatures: source.requiresSignatures, of: stored, in: clone.repository,
-        cache.publishing(only: order.only))
-      proposals = (proposals + [made]).suffix(ConsoleLimits.proposals)
-      return made
+      if try await proposal?.facts != stored.facts() || proposal?.isRollback == true {
+        proposal = nil
+      }
+      let made: Proposal =
+        if let proposal { proposal } else {
+          try await Proposal(
+            order, requiringSignatures: source.requiresSignatures, of: stored, in: clone.repository,
+            cache.publishing(only: order.only))
+        }
+      let checked: Proposal = try await made.checkingRejections(
+        around: stored, in: clone.repository, cache)
+      if proposal == nil { proposals = (proposals + [made]).suffix(ConsoleLimits.proposals) }
+      return checked
     }
   }
 

@@ -15,9 +15,6 @@ package struct ChangeForecast: Sendable {
   /// The changes of refused or rejected commits that go live with this one.
   package private(set) var carried: [VisibleChange] = []
   package private(set) var warnings: [String] = []
-  /// A rejected commit whose changes would go live.
-  package private(set) var rejected: CommitFacts?
-  private let sourceName: String
 
   /// Returns nil if the commit does not follow the live one.
   ///
@@ -32,7 +29,6 @@ package struct ChangeForecast: Sendable {
     guard let live: LiveFiles = source.status.liveFiles,
       source.status.isContained(in: commit, of: repository)
     else { return nil }
-    sourceName = source.status.name
     let cache: CompileCache = shared.publishing(only: source.status.scope.only)
     let git = GitConfigSource(repository)
     let tip: CommitID = try await git.resolve(commit.text)
@@ -44,10 +40,6 @@ package struct ChangeForecast: Sendable {
     review.facts = try await source.facts()
     review.clock = clock
     let prediction: CommitReview.Prediction = try await review.predict(tip, on: live)
-    if files.keySpace != nil, !prediction.after.reverts.contains(tip) {
-      rejected = try await review.rejectedCommit(
-        publishedBy: git.tree(of: tip), upTo: tip, after: prediction.before.commit)
-    }
     if prediction.isHeld, let blocker: CommitFacts = prediction.blocker {
       // The commit is valid, and goes live once the other one is fixed.
       let reason: String = prediction.compilation.diagnostics[0].message
@@ -80,23 +72,6 @@ package struct ChangeForecast: Sendable {
     keys.isEmpty
       ? nil
       : "commits that are not live yet go live with the \(noun), and change " + shortList(of: keys)
-  }
-
-  /// Says which rejected commit would go live, and where; nil if none would.
-  package var rejectionWarning: String? {
-    rejected.map {
-      "this would make the changes of the rejected commit \($0.shortDescription) live in source \(sourceName)"
-    }
-  }
-
-  /// - Throws: `OperationError` if the commit would publish a rejected change.
-  package func checkRejections() throws {
-    guard let rejected, let rejectionWarning else { return }
-    throw OperationError(
-      .refused,
-      "nothing was written, because \(rejectionWarning). "
-        + "Revert it first, with 'configsync rollback \(rejected.commit.short) --source \(sourceName) --push'"
-    )
   }
 
   private static func changes(from old: Compilation, to new: Compilation) -> [VisibleChange] {

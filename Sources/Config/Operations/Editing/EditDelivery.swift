@@ -1,0 +1,169 @@
+import Checkout
+package import Compiler
+package import GitSource
+import Reconciler
+package import RecordModel
+import Records
+
+/// Carries out `set`, `unset` or `secret seal` on the remote's branch: plans the commit, publishes it, and follows it.
+package struct EditDelivery {
+  /// An edit that every reached source would accept.
+  package struct Plan: PlannedCommit {
+    package let edit: KeyEdit
+    package let coverage: ChangeCoverage
+    /// The branch's latest commit, on which the edit was made.
+    let parent: CommitID
+    package internal(set) var newCommit: CommitID?
+    /// The forecasts of the sources whose keys change, and whose live commit the branch contains.
+    var forecasts: [ChangeForecast] = []
+
+    /// The changes of refused commits that go live with this one.
+    package var carried: [VisibleChange] { forecasts.flatMap(\.carried).uniqued(by: \.key) }
+
+    package var warnings: [String] {
+      [coverage.warning].compactMap(\.self) + forecasts.flatMap(\.warnings).uniqued(by: \.self)
+    }
+
+    func purpose(in repository: GitRepository) -> [UInt8] { edit.purpose }
+  }
+
+  /// The errors that are up to the merger of a pull request, who may own the keys, and signs the merge.
+  private static let committerCodes: [DiagnosticCode] = [
+    .ownerDenied, .signatureMissing, .signatureUntrusted,
+  ]
+
+  let delivery: Delivery
+  let request: KeyRequest
+  let sealer: KeyEdit.Sealer?
+  let site: Delivery.Site
+  /// The branch as it was when the command started.
+  let remote: DeliveryBranch
+  let reach: ReachedSources
+  let cache: CompileCache
+  private let message: EditMessage
+
+  /// Finds the sources, and fetches their branch.
+  ///
+  /// - Precondition: the route is a push or a pull request.
+  package init(
+    _ request: KeyRequest, message: EditMessage, sealer: KeyEdit.Sealer? = nil,
+    through delivery: Delivery, cache: CompileCache = CompileCache()
+  ) async throws {
+    precondition(delivery.route.namesRemote, "an edit of the working tree needs no delivery")
+    self.delivery = delivery
+    self.request = request
+    self.message = message
+    self.sealer = sealer
+    self.cache = cache
+    let name: String = request.assignments[0].key
+    let site: Delivery.Site = try await delivery.site(
+      of: delivery.resolve { _ in
+        Delivery.Clues(key: ConfigPath(key: name.hasPrefix("/") ? name : "/" + name))
+      })
+    let remote: DeliveryBranch = try await delivery.destination(at: site)
+    self.site = site
+    self.remote = remote
+    reach = await delivery.reach(from: site, on: remote)
+    if reach.all.contains(where: { !$0.status.isContained(in: remote.tip, of: site.repository) }) {
+      try await delivery.completeHistory(of: remote)
+    }
+  }
+
+  package var repository: GitRepository { site.repository }
+
+  /// Returns the name of the source that a plan is for; nil if none was found.
+  package func sourceName(of plan: Plan) -> String? {
+    (plan.coverage.awaited.first?.status ?? site.status)?.name
+  }
+
+  /// Makes the edit on top of the branch, and writes its commit without adding it to a branch.
+  ///
+  /// - Throws: `InvalidEdit` or `OperationError` if a source would refuse it, or has rejected a commit that it would publish.
+  package func plan() async throws -> Plan { try await plan(onto: remote.tip) }
+
+  /// Pushes or proposes the commit. If another push comes first, the plan is replaced.
+  package func publish(_ plan: inout Plan) async throws -> Handover {
+    try await delivery.publish(&plan, to: remote) { try await self.plan(onto: $0.tip) }
+  }
+
+  private func plan(onto tip: CommitID) async throws -> Plan {
+    try await repository.fill([tip])
+    let tree: SourceTree = try repository.tree(of: tip)
+    try repository.requireSettings(in: tree)
+    let edit: KeyEdit = try repository.edit(tree, for: request, sealer: sealer, cache: cache)
+    try checkLists(of: edit)
+    let keys: [ConfigPath] = edit.diff.changes.isEmpty ? edit.keys : edit.diff.changes.map(\.key)
+    var plan = Plan(edit: edit, coverage: ChangeCoverage(of: keys, among: reach), parent: tip)
+    guard !edit.files.isEmpty else { return plan }
+    let commit: CommitID = try await repository.writeCommit(
+      tree: repository.writeTree(edit.tree, onto: tip), parent: tip,
+      message: edit.message(with: message))
+    plan.newCommit = commit
+    plan.forecasts = try await validate(commit, of: plan)
+    let rejections = try await reach.rejections(publishedBy: commit, in: repository, cache: cache)
+    if let first: ReachedSources.Rejection = rejections.found.first { throw first.refusal }
+    for warning in rejections.warnings { delivery.tell("warning: " + warning) }
+    return plan
+  }
+
+  /// A list is given as a whole, so one that others have changed meanwhile would lose their items.
+  private func checkLists(of edit: KeyEdit) throws {
+    let unseen: [ConfigPath] = try edit.unseenLists {
+      // A checkout may have no commit yet, or no history in common with the remote.
+      guard site.clone == nil, !repository.isBare, let head: CommitID = try? repository.resolve()
+      else { return [try repository.tree(of: remote.tip)] }
+      let base: CommitID? = try? repository.mergeBase(of: head, and: remote.tip)
+      return try [head, base].compactMap(\.self).map { try repository.tree(of: $0) }
+    }
+    guard !unseen.isEmpty else { return }
+    throw OperationError(
+      .refused,
+      "nothing was written: the remote has a newer version of the list \(shortList(of: unseen.map(\.text))). Run 'git pull', and give the list again with its changes"
+    )
+  }
+
+  /// Validates a commit as each source whose keys it changes would.
+  private func validate(_ commit: CommitID, of plan: Plan) async throws -> [ChangeForecast] {
+    var forecasts: [ChangeForecast] = []
+    var unchecked: [KeyFilter] = plan.coverage.filters
+    for source in plan.coverage.changed {
+      guard let forecast = try await forecast(of: commit, making: plan.edit, in: source) else {
+        continue
+      }
+      forecasts.append(forecast)
+      unchecked.removeAll { $0 == source.status.scope.only }
+    }
+    var results: [Compilation] = forecasts.map(\.compilation)
+    for filter in unchecked {
+      results.append(
+        try await JudgedTree(of: commit.text, in: repository, cache.publishing(only: filter))
+          .compilation)
+    }
+    for result in results {
+      let isUpToMerger: Bool =
+        delivery.route.provider != nil
+        && result.diagnostics.allSatisfy {
+          $0.severity != .error || Self.committerCodes.contains($0.code)
+        }
+      if !isUpToMerger { try InvalidEdit.check(result, of: plan.edit, in: repository) }
+    }
+    return forecasts
+  }
+
+  /// Returns nil if the branch lacks the source's live commit, or if another cluster has stopped responding.
+  private func forecast(of commit: CommitID, making edit: KeyEdit, in source: ReachedSource)
+    async throws -> ChangeForecast?
+  {
+    do {
+      return try await source.cluster.read { [repository, cache] session in
+        try await ChangeForecast(
+          of: commit, changing: edit.changedFields, for: session.source(source.status),
+          in: repository, clock: .system, cache: cache)
+      }
+    } catch  where !source.isInCurrentCluster {
+      delivery.tell(
+        "warning: " + ClusterGroup.Gap(context: source.cluster.context, error: error).warning)
+      return nil
+    }
+  }
+}

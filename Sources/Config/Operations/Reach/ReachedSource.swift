@@ -1,0 +1,47 @@
+import Checkout
+import Compiler
+import GitSource
+import Reconciler
+import RecordModel
+package import Records
+
+/// A source that a commit reaches, and the cluster that has it.
+package struct ReachedSource: Sendable {
+  package let status: SourceStatus
+  let cluster: any ClusterConnection
+  let isInCurrentCluster: Bool
+
+  /// The source's name for people, with its context if that is not the current one.
+  package var label: String {
+    status.name + (isInCurrentCluster ? "" : cluster.context.map { " in context \($0)" } ?? "")
+  }
+
+  /// Returns true if the source publishes a key. Without a filter, it answers for all keys of its files.
+  func covers(_ key: ConfigPath) -> Bool { status.scope.only.isAll || status.publishes(key) }
+
+  /// Makes the commands in a message about this source name it and its cluster.
+  func addressing(_ message: String) -> String {
+    PrintedCommands(source: status.name, context: cluster.context).completing(message)
+  }
+
+  /// Returns the command that waits for a commit in only this source.
+  func waitCommand(for commit: CommitID) -> String {
+    "configsync wait \(commit.short) --source \(status.name)"
+      + (cluster.context.map { " --context " + $0 } ?? "")
+  }
+
+  /// Runs `body` with a review that has the store's facts about the source.
+  func review<Result: Sendable>(
+    in repository: GitRepository, cache: CompileCache,
+    _ body: @escaping @Sendable (CommitReview) async throws -> Result
+  ) async throws -> Result {
+    try await cluster.read { [status] session in
+      var review = CommitReview(
+        of: GitConfigSource(repository), cache: cache.publishing(only: status.scope.only),
+        cut: try repository.shallowCommits())
+      review.facts = try await session.source(status).facts()
+      review.clock = .system
+      return try await body(review)
+    }
+  }
+}

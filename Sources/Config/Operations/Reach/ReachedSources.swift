@@ -1,0 +1,108 @@
+package import Checkout
+package import Compiler
+package import GitSource
+import Reconciler
+package import RecordModel
+package import Records
+
+/// The sources that a commit reaches: all of the same repository and directory, in every cluster that the command can see.
+package struct ReachedSources: Sendable {
+  /// A commit that a person has rejected in a source, and that a new commit would publish there.
+  package struct Rejection: Sendable {
+    package let commit: CommitFacts
+    package let source: ReachedSource
+
+    package var warning: String {
+      "this would make the changes of the rejected commit \(commit.shortDescription) live in source \(source.label)"
+    }
+
+    package var refusal: OperationError {
+      OperationError(
+        .refused,
+        "nothing was written, because \(warning). "
+          + source.addressing(
+            "Revert it first, with 'configsync rollback \(commit.commit.short) --push'"))
+    }
+  }
+
+  /// The chosen sources come first, then the rest of the current cluster, and then the other clusters.
+  package private(set) var all: [ReachedSource]
+  /// The other clusters that could not be read.
+  package private(set) var gaps: [ClusterGroup.Gap] = []
+  /// The reason why the current cluster's other sources are unknown; nil if they are known.
+  private(set) var peerFailure: String?
+  let group: ClusterGroup
+  /// False if the current cluster doesn't respond, or has no source for the repository.
+  let hasChosenSource: Bool
+
+  /// - Parameters:
+  ///   - chosen: the sources of the current cluster that the command is about.
+  ///   - destination: the files that the commit is for, which count if no source was chosen.
+  package init(
+    of chosen: [SourceStatus], or destination: FollowedFiles? = nil, clone: GitRepository?,
+    in group: ClusterGroup
+  ) async {
+    self.group = group
+    hasChosenSource = !chosen.isEmpty
+    let files: [FollowedFiles] =
+      chosen.isEmpty ? [destination].compactMap(\.self) : chosen.map(FollowedFiles.init)
+    async let others = group.askOthers {
+      try await PeerSources(in: $0.records, clone: clone).sources(following: files)
+    }
+    var local: [SourceStatus] = chosen
+    do {
+      for source in chosen where !source.scope.only.isAll {
+        local += try await group.current.read {
+          try await PeerSources(in: $0.records, clone: clone).peers(of: source)
+        }
+      }
+    } catch {
+      // A team may be allowed to read only the records of its own source.
+      peerFailure = oneLine("\(error)")
+    }
+    all = local.uniqued(by: \.name).map {
+      ReachedSource(status: $0, cluster: group.current, isInCurrentCluster: true)
+    }
+    for (cluster, sources) in await others.answers {
+      all += sources.filter { !$0.followsCheckout }.map {
+        ReachedSource(status: $0, cluster: cluster, isInCurrentCluster: false)
+      }
+    }
+    gaps = await others.gaps
+  }
+
+  /// The source that the command was given or has found; nil if there is none.
+  var chosen: ReachedSource? { hasChosenSource ? all.first : nil }
+
+  /// The sources besides `chosen`.
+  package var others: [ReachedSource] { Array(all.dropFirst(hasChosenSource ? 1 : 0)) }
+
+  /// The warnings about sources that could not be listed.
+  package var warnings: [String] {
+    (peerFailure.map { ["the rejections of other sources were not checked: " + $0] } ?? [])
+      + gaps.map(\.warning)
+  }
+
+  /// Returns the rejected commits that a new one would publish, even where it changes no key.
+  ///
+  /// - Parameter sources: nil for all.
+  /// - Returns: also a warning for each source that could not be checked.
+  package func rejections(
+    publishedBy commit: CommitID, among sources: [ReachedSource]? = nil,
+    in repository: GitRepository, cache: CompileCache
+  ) async throws -> (found: [Rejection], warnings: [String]) {
+    var found: [Rejection] = []
+    var warnings: [String] = []
+    for source in sources ?? all where source.status.isContained(in: commit, of: repository) {
+      do {
+        let rejected: CommitFacts? = try await source.review(in: repository, cache: cache) {
+          try await $0.rejectedCommit(publishedBy: $0.source.resolve(commit.text))
+        }
+        if let rejected { found.append(Rejection(commit: rejected, source: source)) }
+      } catch  where source.label != chosen?.label {
+        warnings.append("the rejections of source \(source.label) were not checked: \(error)")
+      }
+    }
+    return (found, warnings)
+  }
+}
