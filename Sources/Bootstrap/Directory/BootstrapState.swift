@@ -141,5 +141,8 @@ struct BootstrapState: Codable, Hashable, Sendable {
     hosts + (relays ?? []).filter { !hosts.map(\.address).contains($0.address) }
   }
 
+  /// The group of the cluster's contexts; nil unless it has only some of the repository's keys.
+  var contextGroup: String? { only == nil ? nil : secretRepository }
+
   func user(named name: String) -> String { "spiffe://\(self.name)/user/\(name)" }
 }

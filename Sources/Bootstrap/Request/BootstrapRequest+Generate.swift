@@ -9,6 +9,7 @@ extension BootstrapRequest {
   package struct Outcome: Sendable {
     package let name: String
     package let endpoints: [String]
+    package let group: String?
     package let isNew: Bool
     /// The commands that put the new files to use.
     package let nextSteps: [String]
@@ -16,6 +17,7 @@ extension BootstrapRequest {
     init(of state: BootstrapState, isNew: Bool = false, nextSteps: [String] = []) {
       name = state.name
       endpoints = state.adminEndpoints
+      group = state.contextGroup
       self.isNew = isNew
       self.nextSteps = nextSteps
     }

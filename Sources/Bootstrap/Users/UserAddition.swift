@@ -40,7 +40,9 @@ package struct UserAddition: Sendable {
 
       Next:
         Commit \(edited.path). The role applies once that commit is live.
-        Hand over \(directory.path(credential.folder)), which has a private key. To use it:
+        Hand over \(directory.path(credential.folder)), which has a private key. Its owner then runs:
+          configsync context import DIRECTORY --use
+        A CI job can use it in place:
           export CONFIGSYNC_CONTEXTS_FILE=DIRECTORY/contexts.yaml
       """)
   }
@@ -119,6 +121,6 @@ package struct UserAddition: Sendable {
         certFile: \(credential.name).pem
         keyFile: \(credential.name).key
 
-    """
+    """ + (state.contextGroup.map { "    group: \"\($0)\"\n" } ?? "")
   }
 }

@@ -21,9 +21,9 @@ extension BootstrapCommand {
       guard let path: String = ContextFile.standardPath() else {
         throw FileProblem("there is no home directory")
       }
-      let context: ClusterContext = ClusterContext(
+      var context = ClusterContext(
         endpoints: cluster.endpoints, caFile: root + "/ca.pem",
-        certFile: root + "/admin.pem", keyFile: root + "/admin.key")
+        certFile: root + "/admin.pem", keyFile: root + "/admin.key", group: cluster.group ?? "")
       var isCurrent: Bool = false
       try ContextFile.update(at: path) { file in
         if file.names.contains(cluster.name) {
@@ -33,6 +33,7 @@ extension BootstrapCommand {
             present.certFile == context.certFile
               || !present.certFile.isEmpty && FileStatus(resolving: present.certFile) == nil
           else { throw FileProblem("a different context has that name") }
+          if !present.group.isEmpty { context.group = present.group }
         }
         try file.set(context, named: cluster.name)
         if cluster.isNew || file.current == nil { try file.select(cluster.name) }

@@ -10,6 +10,8 @@ struct ClusterContext: Hashable, Sendable {
   var passwordFile: String = ""
   var tokenFile: String = ""
   var insecureSkipTlsVerify: Bool = false
+  /// The name that the clusters of one repository share.
+  var group: String = ""
 
   /// The fields that name a file, with their keys in the contexts file.
   static var fileFields: [(key: String, field: WritableKeyPath<ClusterContext, String>)] {
@@ -21,7 +23,7 @@ struct ClusterContext: Hashable, Sendable {
 
   /// All keys of a context in the contexts file.
   static let keys: [String] =
-    ["endpoints", "user", "insecureSkipTlsVerify"] + fileFields.map(\.key)
+    ["endpoints", "group", "user", "insecureSkipTlsVerify"] + fileFields.map(\.key)
 
   static let nameRule: String =
     "must start with a letter or digit, and have at most 128 letters, digits and . _ - @ : /"
@@ -36,6 +38,7 @@ struct ClusterContext: Hashable, Sendable {
     if !endpoints.allSatisfy(ClusterContext.isEndpoint) {
       return "an endpoint must be a URL such as https://host:2379, without a user or password"
     }
+    if !group.isEmpty, !Self.isValid(name: group) { return "a group's name \(Self.nameRule)" }
     if user.contains(":") { return "a context can't store a password: use a password file" }
     if certFile.isEmpty != keyFile.isEmpty { return "a client certificate needs its private key" }
     if user.isEmpty, !passwordFile.isEmpty { return "a password file needs a user" }

@@ -59,6 +59,7 @@ extension ClusterOptions {
     if let problem: String = connection.problem {
       throw CommandFailure(.unknown, printableLine(problem))
     }
+    guard !isOtherCluster else { return }
     let isFirst: Bool = ClusterOptions.firstUsed.withLock { used in
       defer { used = used ?? connection }
       return used == nil

@@ -5,18 +5,24 @@ import GitSource
 import Operations
 import RecordModel
 import Records
+import StoreModel
 
 extension ClusterOptions {
   /// The current cluster, and those of the other contexts in its group.
-  var group: ClusterGroup { group(around: CurrentCluster(options: self)) }
+  var group: ClusterGroup { group(around: ConfiguredCluster(options: self)) }
 
   func group(around current: any ClusterConnection) -> ClusterGroup {
-    ClusterGroup(current: current)
+    let connection: ResolvedConnection = connection
+    return ClusterGroup(
+      current: current,
+      others: connection.otherContexts.map { ConfiguredCluster(options: ofOtherCluster($0)) },
+      isNarrowed: connection.isContextNamed)
   }
 
-  /// Returns a session that may also request syncs.
+  /// Returns a session. Only that of the current cluster may request syncs.
   func session(of client: ConfigClient) -> ClusterSession {
     var session = ClusterSession(reading: client, context: connection.contextName)
+    guard !isOtherCluster else { return session }
     session.sync = { [self] source in
       try? await client.sync(source, by: operatorName, timeout: Self.syncTimeout)
     }
@@ -26,11 +32,13 @@ extension ClusterOptions {
   static let syncTimeout: TimeSpan = .init(.seconds(20))
 }
 
-/// The cluster that the flags, the environment variables and the context select.
-private struct CurrentCluster: ClusterConnection {
+/// The cluster that some options select.
+private struct ConfiguredCluster: ClusterConnection {
   let options: ClusterOptions
 
-  var context: String? { options.connection.contextName }
+  var context: String? {
+    options.connection.contextName ?? (options.isOtherCluster ? options.flags.context : nil)
+  }
 
   func read<Value: Sendable>(_ body: @escaping @Sendable (ClusterSession) async throws -> Value)
     async throws -> Value
@@ -52,6 +60,14 @@ extension ClusterSession {
     self.context = context
     store = EtcdConfigTarget(client)
     items = { try await EtcdConfigTarget(client).items(under: $0, at: $1) }
+    visibleItems = { span in
+      var range = ClientFilteredRange(span)
+      range.secrets = .hidden
+      return try await range.read(by: client, consistency: .linearizable).items.map {
+        ($0.key, $0.value)
+      }
+    }
+    isDenial = { ($0 as? ClientError)?.cause == .permissionDenied }
     latestRevision = { try await client.range(.key(Array(ReservedKeys.sources.utf8))).revision }
     secondsSinceRenewal = { try await client.secondsSinceRenewal(ofLease: $0) }
     isTransient = { ($0 as? ClientError).map { $0.kind != .refused } ?? false }

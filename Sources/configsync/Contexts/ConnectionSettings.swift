@@ -43,6 +43,10 @@ struct ResolvedConnection: Sendable {
   private(set) var passwordFile: String = ""
   /// The name of the context that applies; nil if none does.
   private(set) var contextName: String?
+  /// The other contexts of its group. Endpoints mean one cluster, and so leave this empty.
+  private(set) var otherContexts: [String] = []
+  /// True if `--context` or `CONFIGSYNC_CONTEXT` has chosen the context.
+  private(set) var isContextNamed: Bool = false
   private(set) var warnings: [String] = []
   /// The reason why the command must not connect. There are no endpoints then.
   private(set) var problem: String?
@@ -68,6 +72,8 @@ struct ResolvedConnection: Sendable {
       let found: (context: ClusterContext, warnings: [String]) = try file.context(named: name)
       if covers(found.context) {
         warnings = found.warnings
+        otherContexts = settings.endpoints == nil ? file.otherClusters(inGroupOf: name) : []
+        isContextNamed = named != nil
         apply(found.context, named: name)
       } else if flags.context == name, flags.endpoints == nil {
         // Either choice could send a write to a cluster that the user did not intend.

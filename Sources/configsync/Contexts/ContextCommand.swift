@@ -11,9 +11,11 @@ struct ContextCommand: ParsableCommand {
       Flags and environment variables override it. Contexts are saved in \
       $CONFIGSYNC_CONTEXTS_FILE, by default ~/.config/configsync/contexts.yaml.
       """,
-    subcommands: [Add.self, Use.self, List.self, Current.self, Unset.self, Remove.self])
+    subcommands: [
+      Add.self, Import.self, Use.self, List.self, Current.self, Unset.self, Remove.self,
+    ])
 
-  private static func path() throws -> String {
+  static func path() throws -> String {
     guard let path: String = ContextFile.standardPath() else {
       throw CommandFailure(.unknown, ContextFile.noHomeMessage)
     }
@@ -27,6 +29,38 @@ struct ContextCommand: ParsableCommand {
     where variables["CONFIGSYNC_" + name]?.isEmpty == false {
       printError("configsync: warning: CONFIGSYNC_\(name) is set and overrides the current context")
     }
+  }
+
+  struct Saving: ParsableArguments {
+    @Flag(help: "Also make it the current context.") var use: Bool = false
+    @Flag(help: "Replace an existing context with this name.") var force: Bool = false
+  }
+
+  /// Adds a context to the user's file, and says so.
+  ///
+  /// - Parameter prepare: runs under the file's lock, once it is certain that the context will be saved.
+  static func save(
+    _ context: ClusterContext, named name: String, as flags: Saving,
+    after prepare: () throws -> Void = {}
+  ) throws {
+    let path: String = try path()
+    var isCurrent: Bool = false
+    try ContextFile.update(at: path) { file in
+      // An existing context that is invalid counts as different.
+      if !flags.force, file.names.contains(name),
+        (try? file.context(named: name).context) != context
+      {
+        throw CommandFailure(
+          .no, "context '\(printableLine(name))' already exists. To replace it, add --force")
+      }
+      try file.set(context, named: name)
+      try prepare()
+      if flags.use { try file.select(name) }
+      isCurrent = file.current == name
+    }
+    print("Saved context '\(name)' in \(printableLine(path)).")
+    print(isCurrent ? "It is the current context." : "To use it: configsync context use \(name)")
+    if isCurrent { warnAboutOverrides() }
   }
 
   struct Add: ParsableCommand {
@@ -59,29 +93,20 @@ struct ContextCommand: ParsableCommand {
     @Flag(help: "Skip server certificate verification. This is insecure.")
     var insecureSkipTlsVerify: Bool = false
 
-    @Flag(help: "Also make it the current context.") var use: Bool = false
-    @Flag(help: "Replace an existing context with this name.") var force: Bool = false
+    @Option(
+      help:
+        "A name that the clusters of one repository share. set, rollback and wait then see all of them."
+    )
+    var group: String = ""
+
+    @OptionGroup var saving: Saving
 
     func run() throws {
       let context: ClusterContext = ClusterContext(
         endpoints: endpoints.commaSeparated, caFile: try saved(cacert), certFile: try saved(cert),
         keyFile: try saved(key), user: user, passwordFile: try saved(passwordFile),
-        tokenFile: try saved(tokenFile), insecureSkipTlsVerify: insecureSkipTlsVerify)
-      let path: String = try ContextCommand.path()
-      var isCurrent: Bool = false
-      try ContextFile.update(at: path) { file in
-        // An existing context that is invalid counts as different.
-        if !force, file.names.contains(name), (try? file.context(named: name).context) != context {
-          throw CommandFailure(
-            .no, "context '\(printableLine(name))' already exists. To replace it, add --force")
-        }
-        try file.set(context, named: name)
-        if use { try file.select(name) }
-        isCurrent = file.current == name
-      }
-      print("Saved context '\(name)' in \(printableLine(path)).")
-      print(isCurrent ? "It is the current context." : "To use it: configsync context use \(name)")
-      if isCurrent { ContextCommand.warnAboutOverrides() }
+        tokenFile: try saved(tokenFile), insecureSkipTlsVerify: insecureSkipTlsVerify, group: group)
+      try ContextCommand.save(context, named: name, as: saving)
     }
 
     /// Returns the path to save. A typo, or a secret given instead of a path, must fail now.
@@ -114,6 +139,7 @@ struct ContextCommand: ParsableCommand {
       var name: String
       var current: Bool
       var endpoints: [String] = []
+      var group: String?
       var error: String?
     }
 
@@ -127,7 +153,9 @@ struct ContextCommand: ParsableCommand {
       let entries: [Entry] = file.names.map { name in
         var entry: Entry = Entry(name: name, current: name == Current.name(in: file))
         do {
-          entry.endpoints = try file.context(named: name).context.endpoints
+          let context: ClusterContext = try file.context(named: name).context
+          entry.endpoints = context.endpoints
+          entry.group = context.group.isEmpty ? nil : context.group
         } catch {
           entry.error = "\(error)"
         }
@@ -137,13 +165,14 @@ struct ContextCommand: ParsableCommand {
         guard !entries.isEmpty else {
           return printError("No contexts. Create one with 'configsync context add'.")
         }
+        let hasGroups: Bool = entries.contains { $0.group != nil }
         let rows: [[String]] = entries.map { entry in
           [
             entry.current ? "*" : "", printableLine(entry.name),
             printableLine(entry.error ?? entry.endpoints.joined(separator: ",")),
-          ]
+          ] + (hasGroups ? [entry.group ?? "-"] : [])
         }
-        printTable([["CURRENT", "NAME", "ENDPOINTS"]] + rows)
+        printTable([["CURRENT", "NAME", "ENDPOINTS"] + (hasGroups ? ["GROUP"] : [])] + rows)
       }
     }
   }

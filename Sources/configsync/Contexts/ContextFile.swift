@@ -106,6 +106,21 @@ struct ContextFile: Sendable {
     return members.map(\.key).sorted()
   }
 
+  /// Returns the other clusters of a context's group, sorted by name. Of several contexts for one cluster, the first counts.
+  func otherClusters(inGroupOf name: String) -> [String] {
+    guard let own: ClusterContext = try? context(named: name).context, !own.group.isEmpty else {
+      return []
+    }
+    var endpoints = Set(own.endpoints)
+    return names.filter { other in
+      guard root["contexts"]?[other]?["group"]?.content == .string(own.group) else { return false }
+      // An invalid context is reported when it is used.
+      guard let found: ClusterContext = try? context(named: other).context else { return true }
+      defer { endpoints.formUnion(found.endpoints) }
+      return endpoints.isDisjoint(with: found.endpoints)
+    }
+  }
+
   var text: String { CommentedYAML(originalText).text(of: root) }
 
   /// Returns a context with absolute paths, and a warning for each unknown field.
@@ -131,7 +146,9 @@ struct ContextFile: Sendable {
     var entry: ConfigValue = contexts[name] ?? .unplaced(.null)
     let endpoints: [ConfigValue] = context.endpoints.map { .unplaced(.string($0)) }
     entry.set("endpoints", to: .unplaced(.sequence(endpoints)))
-    for (key, field) in [("user", \ClusterContext.user)] + ClusterContext.fileFields {
+    for (key, field) in [("group", \ClusterContext.group), ("user", \.user)]
+      + ClusterContext.fileFields
+    {
       let text: String = context[keyPath: field]
       entry.set(key, to: text.isEmpty ? nil : .unplaced(.string(text)))
     }

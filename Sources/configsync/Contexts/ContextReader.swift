@@ -51,6 +51,7 @@ struct ContextReader: SettingsFileReader {
     case ("endpoints", .string(let list)): context.endpoints = list.commaSeparated
     case ("endpoints", _):
       context.endpoints = items(member.value, "endpoints").compactMap { text($0, "an endpoint") }
+    case ("group", _): context.group = text(member.value, "group") ?? ""
     case ("user", _): context.user = text(member.value, "user") ?? ""
     case ("insecureSkipTlsVerify", .boolean(let flag)): context.insecureSkipTlsVerify = flag
     case ("insecureSkipTlsVerify", _):

@@ -73,6 +73,21 @@ struct ClusterOptions: ParsableArguments {
   private(set) var variables: ConnectionSettings = .fromEnvironment()
   var defaultContext: ResolvedConnection.DefaultContext = .current
 
+  /// True for another cluster of the group, about which the user is never asked.
+  private(set) var isOtherCluster: Bool = false
+
+  /// Returns the options for another cluster of the group, which gets nothing from flags or environment variables.
+  func ofOtherCluster(_ context: String) -> ClusterOptions {
+    var other: ClusterOptions = self
+    (other.contextFlag, other.endpointsFlag) = (context, nil)
+    (other.userFlag, other.passwordFlag, other.tokenFileFlag) = (nil, nil, nil)
+    (other.cacertFlag, other.certFlag, other.keyFlag) = (nil, nil, nil)
+    other.skipsVerificationFlag = false
+    other.variables = ConnectionSettings()
+    other.isOtherCluster = true
+    return other
+  }
+
   var flags: ConnectionSettings {
     ConnectionSettings(
       context: contextFlag, endpoints: endpointsFlag, user: userFlag, password: passwordFlag,
@@ -120,6 +135,9 @@ struct ClusterOptions: ParsableArguments {
     var password: String = connection.settings.password ?? ""
     if password.isEmpty, !connection.passwordFile.isEmpty {
       password = String(try PrivateFile.read(connection.passwordFile).prefix { !$0.isNewline })
+    }
+    guard !password.isEmpty || !isOtherCluster else {
+      throw CommandFailure(.unknown, "its user has no password file")
     }
     return ClientCredentials(
       user: user, password: password.isEmpty ? try ask("Password for \(user): ") : password)

@@ -19,13 +19,15 @@ struct DiffCommand: AsyncParsableCommand {
       argument, HEAD is compared with the working tree.
 
       With two prefixes, it compares their keys in the working tree. Secrets are not decrypted, \
-      so two that were sealed separately count as different.
+      so two that were sealed separately count as different. With --live, it reads each prefix from the \
+      cluster of the context's group that publishes it, and lists every secret without comparing it.
 
       Exits with 1 if there are differences or either side is invalid.
 
       Examples:
         configsync diff main..HEAD
         configsync diff /staging/ /production/
+        configsync diff --live staging/api production/api
         configsync diff -o markdown
       """)
 
@@ -44,9 +46,20 @@ struct DiffCommand: AsyncParsableCommand {
   @Option(name: .shortAndLong, help: "text, json or markdown.")
   var output = Format.text
 
+  @Flag(help: "Compare the two prefixes as they are live, instead of in the working tree.")
+  var live: Bool = false
+
   @OptionGroup var color: ColorOptions
+  @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+
+  func validate() throws {
+    guard !live || otherPrefix != nil && prefix.isEmpty else {
+      throw ValidationError("--live compares two prefixes, such as staging/api and production/api")
+    }
+  }
 
   func run() async throws {
+    if live, let otherPrefix { return try await compareLive(range, with: otherPrefix) }
     let opened: GitRepository = try repository.openNearest()
     var command: DiffCommand = self
     command.repository.givenPath = opened.directory
@@ -151,6 +164,25 @@ struct DiffCommand: AsyncParsableCommand {
     if !diff.changes.isEmpty { throw CommandFailure(.no, "") }
   }
 
+  private func compareLive(_ first: String, with second: String) async throws {
+    let comparison: LiveComparison = try await LiveComparison(first, second, in: cluster.group)
+    printError(
+      "configsync: comparing " + printableLine(comparison.labels.joined(separator: " with ")))
+    let table = ChangeTable(
+      rows: comparison.differences.map {
+        ChangeTable.Row(
+          key: $0.key, old: $0.first, new: $0.second,
+          remark: $0.isHidden && $0.first != nil && $0.second != nil ? "not compared" : nil,
+          types: $0.types)
+      })
+    switch output {
+    case .text: table.printText(color.style())
+    case .json: try printJSON(DiffReport(comparison))
+    case .markdown: table.printMarkdown()
+    }
+    if !table.rows.isEmpty { throw CommandFailure(.no, "") }
+  }
+
   private func show(_ diff: [VisibleChange], _ access: [AccessDifference]) throws {
     switch output {
     case .text: table(diff, access).printText(color.style())
@@ -163,9 +195,11 @@ struct DiffCommand: AsyncParsableCommand {
   private func ends(in repository: GitRepository) async throws -> (from: String, to: String) {
     let dots = range.firstRange(of: "...") ?? range.firstRange(of: "..")
     let from: String =
-      try await repository.gitName(of: dots.map { String(range[..<$0.lowerBound]) } ?? range) ?? ""
+      try await repository.gitName(
+        of: dots.map { String(range[..<$0.lowerBound]) } ?? range, in: cluster) ?? ""
     let to: String =
-      try await repository.gitName(of: dots.map { String(range[$0.upperBound...]) }) ?? ""
+      try await repository.gitName(of: dots.map { String(range[$0.upperBound...]) }, in: cluster)
+      ?? ""
     guard range.contains("...") else { return (from, to) }
     let commits: [CommitID] = try [from, to].map {
       try repository.resolve($0.isEmpty ? "HEAD" : $0)
@@ -223,54 +257,5 @@ struct DiffCommand: AsyncParsableCommand {
               "\(repository.path.prefix)\(origin.file):\(origin.start.line):\(origin.start.column)"
           }, types: change.types)
       }, access: access)
-  }
-}
-
-/// JSON output of `diff`.
-private struct DiffReport: Encodable {
-  struct Place: Encodable {
-    var file: String
-    var line: Int
-    var column: Int
-  }
-
-  struct Change: Encodable {
-    var key: String
-    var change: String
-    var old: PrintedValue?
-    var new: PrintedValue?
-    var diff: ValueDiff?
-    var oldSource: Place?
-    var source: Place?
-    var types: TypeChange?
-  }
-
-  var added: Int
-  var changed: Int
-  var removed: Int
-  var changes: [Change]
-  /// Changes of what users may do.
-  var access: [AccessDifference]
-
-  init(_ diff: [VisibleChange], _ access: [AccessDifference]) {
-    self.access = access
-    added = diff.count { $0.kind == .added }
-    changed = diff.count { $0.kind == .changed }
-    removed = diff.count { $0.kind == .removed }
-    func place(_ item: (value: VisibleValue, origin: SourceSpan)?) -> Place? {
-      item.map {
-        Place(
-          file: $0.origin.file, line: $0.origin.start.line, column: $0.origin.start.column)
-      }
-    }
-    changes = diff.map { change in
-      Change(
-        key: change.key.text, change: change.kind.rawValue,
-        old: change.old.map { PrintedValue($0.value) },
-        new: change.new.map { PrintedValue($0.value) },
-        diff: ValueChange.report(old: change.old?.value, new: change.new?.value),
-        oldSource: place(change.old),
-        source: place(change.new), types: change.types)
-    }
   }
 }

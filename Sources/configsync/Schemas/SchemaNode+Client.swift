@@ -56,6 +56,7 @@ extension SchemaNode {
     "", required: ["endpoints"],
     [
       ("endpoints", .oneOrMore("The cluster's client URLs.")),
+      ("group", .string("The name that the clusters of one repository share.")),
       ("caFile", .string("A PEM file with the CAs that verify the endpoints.")),
       ("certFile", .string("A PEM file with the client certificate.")),
       ("keyFile", .string("A PEM file with its private key.")),

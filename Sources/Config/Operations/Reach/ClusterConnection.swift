@@ -32,6 +32,10 @@ package struct ClusterSession: ClusterConnection {
   package var store: (any ConfigTarget)?
   /// Returns the items under a prefix as of a revision; 0 is the latest.
   package var items: (@Sendable ([UInt8], Int64) async throws -> [StoredItem])?
+  /// Returns the items of a range, with a placeholder for each encrypted value.
+  package var visibleItems: @Sendable (KeySpan) async throws -> [(key: [UInt8], value: [UInt8])] = {
+    _ in []
+  }
   package var latestRevision: @Sendable () async throws -> Int64 = { 0 }
   /// Asks a source's reconciler to poll now. Returns nil if it doesn't respond, or if the user may not ask.
   package var sync: @Sendable (_ source: String) async -> SyncRecord.Result? = { _ in nil }
@@ -39,6 +43,9 @@ package struct ClusterSession: ClusterConnection {
   package var secondsSinceRenewal: @Sendable (_ lease: Int64) async throws -> Int64? = { _ in nil }
   /// Returns true if a failed request may succeed when it is retried.
   package var isTransient: @Sendable (any Error) -> Bool = { _ in false }
+
+  /// Returns true if a request has failed for lack of a permission.
+  package var isDenial: @Sendable (any Error) -> Bool = { _ in false }
 
   package init(records: RecordReader) { self.records = records }
 
