@@ -37,16 +37,36 @@ extension RollbackCommand {
     try await report.finish(rollback.outcome(of: decision, after: handover))
   }
 
+  func failure(of refusal: SharedRollback, in source: String?) -> CommandFailure {
+    let lines: [String] = refusal.changes.flatMap {
+      ValueChange(old: $0.old, new: $0.new, types: $0.types).lines(
+        key: printableLine($0.key), .plain)
+    }
+    return CommandFailure(
+      .no,
+      (["nothing was written, because this would also change the keys of other sources:"]
+        + lines.map { "  " + $0 }
+        + [
+          ClusterOptions.addressing(
+            "To accept that, run '\(refusal.command)'. To restore only this source's values, use --emergency --reason TEXT",
+            source: source)
+        ]).joined(separator: "\n"))
+  }
+
   /// Returns a command line that repeats this rollback, even after the branch has moved.
   private func command(for target: CommitID) -> String {
     let words: [String?] = [
       "configsync rollback", to == nil ? nil : "--to",
       name?.allSatisfy(\.isNumber) == true ? name : target.short,
-      keepSecrets ? "--keep-secrets" : nil,
+      keepSecrets ? "--keep-secrets" : nil, shared ? "--shared" : nil,
+      withWaiting ? "--with-waiting" : nil, allowPrune ? "--allow-prune" : nil,
+      allowPlaintext ? "--allow-plaintext" : nil, force ? "--force" : nil,
       flags.repo == "." ? nil : "--repo \(flags.repo)",
       flags.path?.path.map { "--path \($0)" }, flags.source.map { "--source \($0)" },
       flags.branch.map { "--branch \($0)" }, flags.push ? "--push" : nil,
       flags.pullRequest.map { "--pull-request \($0.rawValue)" },
+      flags.forgeApi.map { "--forge-api \($0)" }, flags.wait ? "--wait" : nil,
+      yes ? "--yes" : nil, dryRun ? "--dry-run" : nil,
     ]
     return printableLine(words.compactMap { $0 }.joined(separator: " "))
   }

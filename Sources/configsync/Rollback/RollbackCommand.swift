@@ -55,6 +55,9 @@ struct RollbackCommand: AsyncParsableCommand {
   @Flag(help: "With --to: leave the secrets that were replaced since as they are.")
   var keepSecrets: Bool = false
 
+  @Flag(help: "With --to: allow changes to other sources' keys, such as those of a shared layer.")
+  var shared: Bool = false
+
   @Flag(help: "Write the commit without checking its result. The reconciler still validates it.")
   var force = false
 
@@ -117,6 +120,8 @@ struct RollbackCommand: AsyncParsableCommand {
         if emergency { return try await rollBackWithoutGit(request, in: found) }
         try await rollBack(RollbackDelivery(request, for: found, through: delivery))
       }
+    } catch let refusal as SharedRollback {
+      throw failure(of: refusal, in: source)
     } catch {
       guard var failure = CommandFailure.ofDelivery(error) as? CommandFailure else { throw error }
       failure.description = ClusterOptions.addressing(failure.description, source: source)
@@ -151,6 +156,7 @@ struct RollbackCommand: AsyncParsableCommand {
     request.allowsPrune = allowPrune
     request.allowsPlaintext = allowPlaintext
     request.keepsSecrets = keepSecrets
+    request.allowsShared = shared
     request.isForced = force
     return request
   }

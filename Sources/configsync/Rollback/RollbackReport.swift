@@ -14,6 +14,8 @@ struct RollbackReport {
     let source: String?
     let commit: CommitID?
     let changes: [Change]?
+    /// Nil unless keys of other sources change.
+    let sharedChanges: [Change]?
     let access: [AccessDifference]
     let notes: [String]
     let warnings: [String]
@@ -55,10 +57,11 @@ struct RollbackReport {
     guard form.output == .text else { return }
     if let title { print(printableLine(title)) }
     if let changes: [RollbackPreview.Change] = preview.changes {
-      let rows: [ChangeTable.Row] = changes.map {
-        ChangeTable.Row(key: $0.key, old: $0.old, new: $0.new, types: $0.types)
-      }
-      ChangeTable(rows: rows, access: preview.access).printText(.plain)
+      ChangeTable(rows: changes.map(Self.row), access: preview.access).printText(.plain)
+    }
+    if !preview.sharedChanges.isEmpty {
+      print("in other sources:")
+      ChangeTable(rows: preview.sharedChanges.map(Self.row)).printText(.plain)
     }
     for note in preview.notes { say(note) }
     for warning in preview.allWarnings { say("warning: " + warning) }
@@ -69,17 +72,24 @@ struct RollbackReport {
   /// - Throws: `CommandFailure` if the outcome is a failure.
   func finish(_ outcome: DeliveryOutcome) throws {
     let message: String = ClusterOptions.addressing(outcome.message, source: source)
-    let changes: [Change]? = preview.changes?.map { change in
-      Change(
-        key: change.key, old: change.old.map { PrintedValue($0) },
-        new: change.new.map { PrintedValue($0) })
-    }
     let answer = Answer(
-      source: source, commit: commit, changes: changes, access: preview.access,
+      source: source, commit: commit, changes: preview.changes?.map(Self.printed),
+      sharedChanges: preview.sharedChanges.isEmpty ? nil : preview.sharedChanges.map(Self.printed),
+      access: preview.access,
       notes: preview.notes,
       warnings: preview.allWarnings, pushed: handover.isPushed, pullRequest: handover.pullRequest,
       live: outcome.isLive, revision: outcome.revision, message: message)
     try form.show(answer) { say(message) }
     try outcome.exit()
+  }
+
+  private static func row(of change: RollbackPreview.Change) -> ChangeTable.Row {
+    ChangeTable.Row(key: change.key, old: change.old, new: change.new, types: change.types)
+  }
+
+  private static func printed(_ change: RollbackPreview.Change) -> Change {
+    Change(
+      key: change.key, old: change.old.map { PrintedValue($0) },
+      new: change.new.map { PrintedValue($0) })
   }
 }

@@ -13,6 +13,11 @@ package struct Rollback {
     case restore(LiveFiles)
   }
 
+  /// A change to undo, and the keys whose files that edits.
+  private typealias Step = (
+    before: LiveFiles, after: LiveFiles, rules: RollbackPlan.Rules, only: KeyFilter
+  )
+
   package let parent: CommitID
   /// The commit whose state the rollback returns to.
   package let earlier: CommitID
@@ -38,20 +43,22 @@ package struct Rollback {
   /// - Parameters:
   ///   - waiting: if set, a revert also undoes all commits after this one.
   ///   - live: the live files, which verify the revert of a live change if `parent` does not compile.
+  ///   - reach: the keys whose change a revert undoes; nil for those of `cache`.
   /// - Throws: `GitError.conflicts` if later commits have changed the same values.
   package init(
     _ goal: Goal, onto parent: CommitID, droppingAllAfter waiting: LiveFiles? = nil,
     verifiedOn live: LiveFiles? = nil, keeping secrets: EarlierFiles.KeptSecrets = .ciphertexts([]),
-    in repository: GitRepository, cache: CompileCache = CompileCache()
+    reaching reach: KeyFilter? = nil, in repository: GitRepository,
+    cache: CompileCache = CompileCache()
   ) async throws {
     self.parent = parent
     self.repository = repository
     self.cache = cache
-    var steps: [(before: LiveFiles, after: LiveFiles, rules: RollbackPlan.Rules)] = []
+    var steps: [Step] = []
     switch goal {
     case .restore(let state):
       earlier = state.latestCommit
-      steps = [(state, LiveFiles(parent), .kept)]
+      steps = [(state, LiveFiles(parent), .kept, cache.only)]
       let subject: String = try repository.facts(of: earlier).subject
       message = "Roll back to \"\(subject)\"\n\nThis restores the state of commit \(earlier).\n"
     case .revert(let state, let previous):
@@ -62,9 +69,9 @@ package struct Rollback {
       earlier = before.latestCommit
       message = Rollback.message(
         reverting: facts, since: earlier, droppingAllAfter: waiting?.commit)
-      if let waiting { steps.append((waiting, LiveFiles(parent), .reverted)) }
+      if let waiting { steps.append((waiting, LiveFiles(parent), .reverted, cache.only)) }
       if try waiting.map({ try repository.isAncestor(state.commit, of: $0.commit) }) ?? true {
-        steps.append((before, state, .reverted))
+        steps.append((before, state, .reverted, reach ?? cache.only))
       }
     }
     func compiles(_ tree: SourceTree) -> Bool { compileValues(tree, cache: cache).keySpace != nil }
@@ -73,7 +80,7 @@ package struct Rollback {
     }
     let branch: SourceTree = try await load(LiveFiles(parent))
     files = branch
-    for (before, after, rules) in steps {
+    for (before, after, rules, only) in steps {
       var standIn: SourceTree?
       if let live, waiting == nil, rules == .reverted, !compiles(files) {
         standIn = try await load(live)
@@ -84,7 +91,7 @@ package struct Rollback {
       }
       var plan = try await RollbackPlan(
         before: target, after: load(after), current: standIn ?? files, rules: rules,
-        cache: cache)
+        cache: cache.publishing(only: only))
       if let standIn, plan.conflicts.isEmpty { try plan.rebase(from: standIn, onto: files) }
       try check(plan.conflicts, undoing: after.latestCommit)
       files = plan.tree

@@ -5,6 +5,13 @@ import Reconciler
 package import RecordModel
 package import Records
 
+/// A return to an earlier state that was not written, because it would change the keys of other sources.
+package struct SharedRollback: Error {
+  package let changes: [RollbackPreview.Change]
+  /// The command line that accepts those changes.
+  package let command: String
+}
+
 /// Carries out a rollback through Git: plans the commit, publishes it, and follows it.
 package struct RollbackDelivery {
   let delivery: Delivery
@@ -59,7 +66,7 @@ package struct RollbackDelivery {
   /// Writes the rollback's commit without adding it to a branch.
   ///
   /// - Parameter command: returns the command line that repeats the rollback of a commit.
-  /// - Throws: `OperationError` if a source would refuse it, or if it needs the user's consent.
+  /// - Throws: `OperationError` if a source would refuse it; `SharedRollback` if it needs the user's consent.
   package func plan(repeatedBy command: (CommitID) -> String) async throws
     -> RollbackPlanner.Decision
   {
@@ -125,11 +132,34 @@ package struct RollbackDelivery {
   }
 
   private func check(_ decision: RollbackPlanner.Decision, repeatedBy command: String) throws {
+    if request.isRestore, !request.allowsShared, decision.isNew,
+      case let changes = changesOfOtherSources(in: decision), !changes.isEmpty
+    {
+      throw SharedRollback(changes: changes, command: command + " --shared")
+    }
     if let refusal: RollbackRefusal = decision.refusal {
       throw OperationError(
         .refused,
         "nothing was written, because the reconciler would refuse this rollback: "
           + "\(summary(of: refusal.errors)). " + refusal.advice(repeating: command))
+    }
+    guard decision.denials.isEmpty || request.isForced || delivery.route.provider != nil else {
+      throw OperationError(
+        .refused,
+        "nothing was written, because another source would refuse this rollback, and then every later commit: "
+          + "\(summary(of: decision.denials)). An owner can merge it from --pull-request. "
+          + RollbackRefusal.emergencyAdvice)
+    }
+  }
+
+  /// Without its own source, the rollback is one of all keys, and only other clusters can say which are theirs.
+  private func changesOfOtherSources(in decision: RollbackPlanner.Decision) -> [RollbackPreview
+    .Change]
+  {
+    guard source == nil else { return decision.preview.sharedChanges }
+    let filtered: [ReachedSource] = reach.all.filter { !$0.status.scope.only.isAll }
+    return (decision.preview.changes ?? []).filter { change in
+      filtered.contains { $0.covers(ConfigPath(key: change.key)) }
     }
   }
 

@@ -21,6 +21,8 @@ extension RollbackPlanner {
     var allKeys: KeySpace?
     /// The reconciler's objections; nil if it has none.
     package var refusal: RollbackRefusal?
+    /// The errors with which other sources would deny its author.
+    package var denials: [Diagnostic] = []
     /// True if the source stages commits.
     package var isStaged: Bool = false
     /// True if the rollback goes live without the commits that wait before it.
@@ -39,6 +41,7 @@ extension RollbackPlanner {
 
     package func isSameRollback(as other: Decision) -> Bool {
       target == other.target && ownChanges == other.ownChanges
+        && preview.sharedChanges == other.preview.sharedChanges
     }
 
     mutating func aim(at result: Compilation, from live: Compilation) {

@@ -53,13 +53,13 @@ package struct RollbackPlanner {
     // The branch still has the values that an emergency rollback has undone.
     let inGit: LiveFiles? = live?.committed
     let secrets: SecretHistory = try await secretHistory(for: choice, live: live ?? LiveFiles(tip))
-    let rollback: Rollback = try await prepare(
+    let (rollback, kept) = try await prepare(
       goal, onto: tip, after: inGit, wasLive: choice.wasLive,
       keeping: request.keepsSecrets ? .all : .ciphertexts(secrets.unchanged))
     if request.isRestore {
       try await note(secrets, in: rollback, after: live, to: &decision.preview)
     }
-    try noteReach(of: rollback, in: &decision)
+    try noteReach(of: rollback, keeping: kept, in: &decision)
     var approvals: [Approval] = []
     if rollback.changesNothing {
       // The branch has the rollback already, but other sources may still lack it.
@@ -85,7 +85,21 @@ package struct RollbackPlanner {
     if !request.isRestore, !rollback.changesNothing {
       decision.change = LiveFiles.Rollback(commit: decision.commit, parent: tip)
     }
-    decision = await forecasting(decision)
+    return try await checked(forecasting(decision), of: rollback, after: live)
+  }
+
+  private func checked(_ planned: Decision, of rollback: Rollback, after live: LiveFiles?)
+    async throws -> Decision
+  {
+    var decision: Decision = planned
+    // Like the forecast, this prediction may fail without stopping the rollback.
+    decision.denials =
+      (try? await denialsOfOtherSources(for: decision, onto: rollback.parent)) ?? []
+    if let denial: Diagnostic = decision.denials.first {
+      decision.preview.warnings.append(
+        "another source refuses this rollback until an owner approves it: "
+          + denial.message + countOfOthers(in: decision.denials))
+    }
     if request.isForced {
       decision.refusal = nil
     } else {
@@ -112,14 +126,18 @@ package struct RollbackPlanner {
   }
 
   /// Names the files and keys that the rollback leaves alone, and the keys of other sources that it changes.
-  private func noteReach(of rollback: Rollback, in decision: inout Decision) throws {
+  private func noteReach(
+    of rollback: Rollback, keeping kept: [ConfigPath], in decision: inout Decision
+  ) throws {
     if !rollback.untouched.isEmpty {
       decision.preview.notes.append(
         "files that were not rolled back: " + shortList(of: rollback.untouched))
     }
     decision.preview.note(delegated: rollback.delegated.map(\.text))
-    decision.sharedKeys = try keysOfOtherSources(from: rollback.parent, to: rollback.files)
-    decision.preview.note(shared: decision.sharedKeys)
+    let shared: [VisibleChange] = try changesOfOtherSources(
+      from: rollback.parent, to: rollback.files)
+    decision.sharedKeys = shared.map(\.key)
+    decision.preview.note(shared: shared, kept: kept)
     guard !decision.sharedKeys.isEmpty else { return }
     decision.allKeys = compileValues(rollback.files, cache: cache.unfiltered).keySpace
   }
@@ -127,7 +145,7 @@ package struct RollbackPlanner {
   private func prepare(
     _ goal: Rollback.Goal, onto tip: CommitID, after live: LiveFiles?, wasLive: Bool,
     keeping secrets: EarlierFiles.KeptSecrets
-  ) async throws -> Rollback {
+  ) async throws -> (rollback: Rollback, kept: [ConfigPath]) {
     let revertsWaiting: Bool = request.revertsWaiting && !request.isRestore
     if revertsWaiting, live == nil {
       throw OperationError(
@@ -135,14 +153,18 @@ package struct RollbackPlanner {
         "\(branchLabel) does not contain a source's live commit; pull, or check --repo and --source"
       )
     }
-    let rollback = try await Rollback(
-      goal, onto: tip, droppingAllAfter: revertsWaiting ? live : nil,
-      verifiedOn: wasLive ? live : nil, keeping: secrets, in: repository, cache: cache)
+    func plan(reaching keys: KeyFilter) async throws -> Rollback {
+      try await Rollback(
+        goal, onto: tip, droppingAllAfter: revertsWaiting ? live : nil,
+        verifiedOn: wasLive ? live : nil, keeping: secrets, reaching: keys, in: repository,
+        cache: cache)
+    }
+    let rollback: Rollback = try await plan(reaching: cache.only)
     if !request.isForced {
       try rollback.checkRecipients()
       try checkOutcome(of: rollback)
     }
-    return rollback
+    return try await extending(rollback, of: goal, plan: plan)
   }
 
   private func secretHistory(for choice: Choice, live: LiveFiles) async throws -> SecretHistory {
@@ -300,7 +322,8 @@ package struct RollbackPlanner {
         throw OperationError(
           .unknown,
           "nothing was rolled back, because commit \(choice.commit.short) changed only keys that source \(source.status.name) doesn't publish: "
-            + shortList(of: others.map(\.text)))
+            + shortList(of: others.map(\.text)) + ". Choose their source with --source or --context"
+        )
       }
     }
     let latest: Int64? = try await source.timeline().first { $0.changesKeys(matching: cache.only) }?

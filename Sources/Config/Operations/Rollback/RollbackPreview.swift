@@ -21,6 +21,8 @@ package struct RollbackPreview: Sendable {
 
   /// Sorted by key; nil if they are unknown, because the files don't compile.
   package var changes: [Change]?
+  /// The changes of other sources' keys in the repository, sorted by key.
+  package private(set) var sharedChanges: [Change] = []
   package var access: [AccessDifference] = []
   package var notes: [String] = []
   /// Reasons to think twice.
@@ -66,11 +68,17 @@ package struct RollbackPreview: Sendable {
         + "the reconciler next corrects drift, which it doesn't during a freeze or suspension")
   }
 
-  mutating func note(shared keys: [ConfigPath]) {
-    guard !keys.isEmpty else { return }
+  /// - Parameter kept: the keys of other sources that the undone commit has changed, and that stay as they are.
+  mutating func note(shared: [VisibleChange], kept: [ConfigPath]) {
+    sharedChanges = shared.map(Change.init)
+    if !shared.isEmpty {
+      warnings.append(
+        "the rollback also changes keys of other sources: " + shortList(of: shared.map(\.key.text)))
+    }
+    guard !kept.isEmpty else { return }
     warnings.append(
-      "the rollback edits shared files, so it also changes keys of other sources: "
-        + shortList(of: keys.map(\.text)))
+      "keys of other sources are not rolled back, because later commits depend on them: "
+        + shortList(of: kept.map(\.text)))
   }
 
   mutating func note(outside history: StoredHistory, in undone: [SourceTimeline.State]) {
@@ -125,8 +133,13 @@ package struct RollbackPreview: Sendable {
     let diff = KeySpaceDiff(from: oldKeys, to: newKeys)
     changes = diff.visible(
       given: (old.diagnostics, new.diagnostics), declassified: Declassification(in: diff)
-    ).map {
-      Change(key: $0.key.text, old: $0.old?.value, new: $0.new?.value, types: $0.types)
-    }
+    ).map(Change.init)
+  }
+}
+
+extension RollbackPreview.Change {
+  fileprivate init(_ change: VisibleChange) {
+    self.init(
+      key: change.key.text, old: change.old?.value, new: change.new?.value, types: change.types)
   }
 }

@@ -18,6 +18,8 @@ package struct RollbackRequest: Hashable, Sendable {
   package var allowsPlaintext: Bool = false
   /// Leaves the secrets that were replaced since the restored state as they are.
   package var keepsSecrets: Bool = false
+  /// Lets the return to an earlier state change the keys of other sources.
+  package var allowsShared: Bool = false
   /// Skips the checks of the result.
   package var isForced: Bool = false
 

@@ -1,0 +1,22 @@
+import Compiler
+package import RecordModel
+
+extension CommitReview {
+  /// Returns the errors with which `owners` would deny the author of a rollback, for whom `onCall` counts.
+  ///
+  /// The live files are derived from Git, so undoing a commit that was denied itself needs no owner.
+  package func denials(ofRollback commit: CommitID, after parent: CommitID) async throws
+    -> [Diagnostic]
+  {
+    guard readSettings(try await source.tree(of: parent))?.hasOwners != false,
+      let live: LiveFiles = try await liveFiles(at: parent),
+      let before: SourceTree = try await FileHistory(of: source, cache: cache).tree(of: live)
+    else { return [] }
+    let facts: CommitFacts = try await source.facts(of: commit)
+    var history = CommitHistory(of: facts, afterPublished: true) { $0 == 1 ? before : nil }
+    history.authors = facts.addresses(given: nil)
+    history.restoresLiveValues = true
+    return compile(try await source.tree(of: commit), after: history, cache: cache).diagnostics
+      .filter { $0.code == .ownerDenied }
+  }
+}
