@@ -52,6 +52,8 @@ extension HealthProblem {
   /// The message, then the detail and the fix, for a terminal.
   var lines: [String] {
     [printableLine(message)]
-      + [detail, "fix: \(fix)"].compactMap { $0.map { "  " + printableLine($0) } }
+      + [detail, "fix: \(fix)"].compactMap {
+        $0.map { "  " + printableLine(ClusterOptions.addressing($0)) }
+      }
   }
 }

@@ -24,7 +24,7 @@ struct RolloutPrinter {
     let unlisted: Int = record.queueLength - record.queue.count
     if unlisted > 0 { print("\nand \(counted(unlisted, "more queued commit"))") }
     if let problem = rollout.problem, rollout.phase == .failed {
-      print("\nfix: \(printableLine(problem.fix))")
+      print("\nfix: \(printableLine(ClusterOptions.addressing(problem.fix)))")
     }
     if rollout.phase == .approval { printApprovals() }
   }
@@ -45,7 +45,8 @@ struct RolloutPrinter {
     print()
     for entry in rollout.unapproved {
       print(
-        "to approve: configsync rollout promote \(entry.commit.short) --source \(printableLine(rollout.source))"
+        ClusterOptions.addressing(
+          "to approve: configsync rollout promote \(entry.commit.short)", source: rollout.source)
       )
     }
   }

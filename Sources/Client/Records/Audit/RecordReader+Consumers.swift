@@ -170,13 +170,13 @@ extension ConsumerCommits.Commit {
       self.init(
         revision: entry.revision, commit: record.facts.commit,
         author: (credit?.facts ?? record.mainContribution.facts).changeAuthor.name,
-        title: record.facts.title)
+        title: record.facts.title, source: entry.source)
     } else if let record: CorrectionRecord = entry.correction,
       let emergency: EmergencyRecord = record.emergency
     {
       self.init(
         revision: entry.revision, commit: record.commit, author: emergency.by,
-        title: ChangeOrigin.Kind.emergency.label)
+        title: ChangeOrigin.Kind.emergency.label, source: entry.source)
     } else {
       return nil
     }

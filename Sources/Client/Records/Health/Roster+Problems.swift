@@ -84,7 +84,7 @@ extension Roster.Failure {
   package var problem: HealthProblem? {
     guard isRepeated || isOutage else { return nil }
     let undo: String =
-      record.commits?.running.map { "run 'configsync rollback \($0.revision)'" }
+      record.commits?.running.map { "run '\($0.rollbackCommand)'" }
       ?? "undo the change"
     return HealthProblem(
       cause: .consumerFailing, message: text,

@@ -26,7 +26,12 @@ extension SourceStatus {
             "for example " + unclaimed.prefix(StateRecord.namedKeys).joined(separator: ", ")),
           fix: "apply a source with that prefix, or remove the keys with 'configsync del'"))
     }
-    return problems + scopeProblems
+    return (problems + scopeProblems).map { problem in
+      var named: HealthProblem = problem
+      named.fix = PrintedCommands(source: name).completing(problem.fix)
+      named.detail = problem.detail.map(PrintedCommands(source: name).completing)
+      return named
+    }
   }
 
   /// Returns the problems that `status` shows for the source, with their fixes; nil if it has none.
@@ -112,7 +117,8 @@ extension SourceStatus {
   package var emergencyFix: String? {
     guard let emergency else { return nil }
     guard state?.kind == .suspended else {
-      return "wait for the reconciler to apply the branch, or run 'configsync apply'"
+      return
+        "wait for the reconciler to apply the branch, or run '\(scope.applyCommand(for: name))'"
     }
 
     let resume: String = "configsync resume --source \(name) --reason TEXT"
@@ -126,9 +132,10 @@ extension SourceStatus {
       emergency.undoes ?? Set([emergency.revision + 1, emergency.headRevision]).sorted(by: >)
     let arguments: [String] =
       (revisions.count != 1 || emergency.lostCommit != nil) && emergency.commit != head?.commit
-      ? ["--to \(emergency.commit.short) --source \(name)"] : revisions.map(String.init)
-    let commands: String = arguments.map { "'configsync rollback \($0) --push'" }.joined(
-      separator: " and ")
+      ? ["--to \(emergency.commit.short)"] : revisions.map(String.init)
+    let commands: String = arguments.map { "'configsync rollback \($0) --source \(name) --push'" }
+      .joined(
+        separator: " and ")
     return "revert the change in Git with \(commands), if that has not happened yet"
       + (emergency.release == .afterResume ? ", and run '\(resume)'" : "")
       + ". The source then resumes, once any freeze is over and any refused or rejected commit is fixed. "
@@ -177,8 +184,7 @@ extension StateRecord {
       let flag: String = needsForce ? " --force" : ""
       found = (.suspended, "run 'configsync resume --source \(source) --reason TEXT\(flag)'")
     case .frozen:
-      let command: String =
-        "configsync apply" + (scope == .whole ? "" : " --source \(source) \(scope.flags)")
+      let command: String = scope.applyCommand(for: source)
       found = (.frozen, "wait for the freeze to end, or use '\(command) --during-freeze REASON'")
     case .stale:
       found = (
@@ -187,7 +193,9 @@ extension StateRecord {
       )
     case .stopped: found = (.stopped, "resolve the error; the reconciler retries at each poll")
     case .drifted:
-      found = (.drifted, "commit the new values, or revert them with 'configsync apply'")
+      found = (
+        .drifted, "commit the new values, or revert them with '\(scope.applyCommand(for: source))'"
+      )
     }
     return HealthProblem(
       cause: found.cause, source: source,

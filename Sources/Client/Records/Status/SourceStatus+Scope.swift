@@ -8,6 +8,11 @@ extension SourceScope {
   /// The value of `access` in output; nil for the default.
   package var accessSetting: String? { ignoresAccess ? "ignore" : nil }
 
+  /// Returns the command that applies a source with this scope.
+  package func applyCommand(for source: String) -> String {
+    "configsync apply --source \(source)" + (self == .whole ? "" : " " + flags)
+  }
+
   /// The settings for people, such as `only: /staging/`; nil for a whole source.
   package var summary: String? {
     let parts: [String] = [

@@ -167,7 +167,7 @@ extension RollbackDelivery {
     let source: ReachedSource = blocked.source
     let obstacle: String =
       source.status.reconciler == nil
-      ? " has no reconciler, so run 'configsync apply --source \(source.status.name)' with its settings"
+      ? " has no reconciler, so run '\(source.status.scope.applyCommand(for: source.status.name))'"
       : ": " + blocked.fate.summary(ofChange: commit, followedWith: source.waitCommand(for: commit))
     return "source " + source.label + source.addressing(obstacle)
   }

@@ -199,7 +199,9 @@ package final class StoreWait: Sendable {
     {
       return ", and " + step
     }
-    if status.reconciler == nil { return ", and has no reconciler, so run 'configsync apply'" }
+    if status.reconciler == nil {
+      return ", and has no reconciler, so run '\(status.scope.applyCommand(for: status.name))'"
+    }
     return position == nil && lastPoll ?? "" > startTime
       ? ". Check that the commit is pushed to \(branch)"
       : ", and waits for its next poll; 'configsync sync --source \(status.name)' polls at once"

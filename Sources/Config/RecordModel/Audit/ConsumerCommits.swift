@@ -6,12 +6,22 @@ package struct ConsumerCommits: Hashable, Sendable, Codable {
     package let commit: CommitID
     package let author: String
     package let title: String
+    /// The source that wrote the revision; nil if it is unknown.
+    package let source: String?
 
-    package init(revision: Int64, commit: CommitID, author: String, title: String) {
+    package init(
+      revision: Int64, commit: CommitID, author: String, title: String, source: String? = nil
+    ) {
+      self.source = source
       self.revision = revision
       self.commit = commit
       self.author = oneLine(author, bytes: 200)
       self.title = oneLine(title, bytes: 200)
+    }
+
+    /// The command that undoes the revision. Another cluster has other revisions, and lacks the source.
+    package var rollbackCommand: String {
+      "configsync rollback \(revision)" + (source.map { " --source " + oneLine($0) } ?? "")
     }
 
     package var text: String { "\(commit.short) (revision \(revision)) by \(author): \(title)" }
@@ -30,13 +40,14 @@ package struct ConsumerCommits: Hashable, Sendable, Codable {
 
   /// Returns the next step for consumers that have rejected their keys.
   package static func advice(for consumers: [ConsumerRecord]) -> String {
-    let revisions: [Int64] = Set(consumers.flatMap { $0.commits?.suspects.map(\.revision) ?? [] })
-      .sorted(by: >)
+    let suspects: [Commit] = consumers.flatMap { $0.commits?.suspects ?? [] }
     let start: String = "push a commit that fixes the keys, or "
-    guard revisions.count == 1, consumers.allSatisfy({ $0.commits?.hasMore == false }) else {
+    guard Set(suspects.map(\.revision)).count == 1,
+      consumers.allSatisfy({ $0.commits?.hasMore == false })
+    else {
       return start
         + "find the cause with 'configsync log \(oneLine(consumers.first?.prefix ?? "/"))' and run 'configsync rollback REVISION'"
     }
-    return start + "run 'configsync rollback \(revisions[0])'"
+    return start + "run '\(suspects[0].rollbackCommand)'"
   }
 }

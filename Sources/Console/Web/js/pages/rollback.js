@@ -37,7 +37,7 @@ export async function rollback({ part, status }) {
       status.sources.find(({ name }) => name === c.source),
       [
         h('p.dim', 'This writes the commit, and pushes it at once.'),
-        command`configsync rollback ${short(c.commit)} --push`,
+        command`configsync rollback ${short(c.commit)} --source ${c.source} --push`,
         plan.problem && [
           h('p.dim.by', 'If it conflicts, resolve that by hand:'),
           command`git revert ${short(c.commit)}`,
