@@ -14,7 +14,7 @@ public struct FollowedSource: Sendable {
   private let open: @Sendable () throws -> GitConfigSource
   private var cache: CompileCache
   private var options: ReconcileOptions
-  private var secrets: SecretSettings
+  let secrets: SecretSettings
   private var interval: Duration
   private var logger: Logger
   let doorbell = Doorbell()

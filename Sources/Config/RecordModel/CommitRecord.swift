@@ -107,6 +107,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   package var changesScope: Bool?
   /// True if the commit doesn't concern this source, which has a filter. False in records of 0.14.0.
   package var isUnrelated: Bool = false
+  /// The last `secrets.repository` that the source was given; nil if it never was.
+  package var secretRepository: String?
 
   /// The stored `directory` of a source with a scope. No directory can have this name, so a reconciler of 0.13.0
   /// stops, instead of ignoring the scope.
@@ -147,6 +149,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     var record: CommitRecord = self
     record.unmatched = amendment.unmatched
     record.released = amendment.released
+    record.secretRepository = amendment.secretRepository ?? secretRepository
     if amendment.scope != scope || amendment.changesScope == true {
       record.lineage = lineage(with: amendment)
     }
@@ -180,7 +183,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     case appliedAt, prefix, signer, freezeOverride, branch, counts, earlier, credits, access,
       secrets, changes, lineage, rollout, directory, provenance, delegated, baseRevision, files,
       undoes, includes, replayEnd, gapEnd, cluster, holdsConsumers, sourceDirectory, declaredPrefix,
-      unmatched, released, changesScope, staged, unrelated
+      unmatched, released, changesScope, staged, unrelated, secretRepository
   }
 
   public init(from decoder: any Decoder) throws {
@@ -200,6 +203,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     released = try container.decodeIfPresent([String].self, forKey: .released) ?? []
     changesScope = try container.decodeIfPresent(Bool.self, forKey: .changesScope)
     isUnrelated = try container.decodeIfPresent(Bool.self, forKey: .unrelated) ?? false
+    secretRepository = try container.decodeIfPresent(String.self, forKey: .secretRepository)
     staged = try container.decodeIfPresent([String].self, forKey: .staged)
     rollout = try container.decodeIfPresent(RolloutOutcome.self, forKey: .rollout)
     provenance = try container.decodeIfPresent(ProvenanceRecord.self, forKey: .provenance)
@@ -238,6 +242,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     if !released.isEmpty { try container.encode(released, forKey: .released) }
     try container.encodeIfPresent(changesScope, forKey: .changesScope)
     if isUnrelated { try container.encode(true, forKey: .unrelated) }
+    try container.encodeIfPresent(secretRepository, forKey: .secretRepository)
     try container.encodeIfPresent(staged, forKey: .staged)
     try container.encodeIfPresent(rollout, forKey: .rollout)
     try container.encodeIfPresent(provenance, forKey: .provenance)

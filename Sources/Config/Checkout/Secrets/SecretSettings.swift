@@ -50,6 +50,19 @@ public struct SecretSettings: Sendable {
     }
   }
 
+  /// Returns the IDs of the keys that can open a source's sealed values; nil if some of them can't be read.
+  ///
+  /// - Parameter client: the cluster that may hold further private keys.
+  package func keyIDs(of source: String, beside client: ConfigClient) async -> Set<UInt64>? {
+    guard var keys: [PrivateSealingKey] = try? privateKeys() else { return nil }
+    do {
+      keys += try await client.heldKeys(of: source).compactMap { PrivateSealingKey($0) }
+    } catch {
+      guard (error as? ClientError)?.cause == .noMasterKey else { return nil }
+    }
+    return Set(keys.map(\.publicKey.id))
+  }
+
   /// - Parameter client: the cluster that may hold further private keys.
   package func access(beside client: ConfigClient?) -> SecretAccess {
     var access = SecretAccess { secrets, source in

@@ -25,9 +25,11 @@ struct MergeCheck: Sendable {
   /// - Parameters:
   ///   - tip: the latest commit of the target branch.
   ///   - facts: the store's knowledge of the source; nil if it has none.
+  ///   - keyIDs: returns the IDs of the source's sealing keys, or nil if they are unknown. It is only called for a new sealed value.
   /// - Throws: an error if the result can't be determined.
   func status(
-    of head: CommitID, titled title: String? = nil, into tip: CommitID, given facts: SourceFacts?
+    of head: CommitID, titled title: String? = nil, into tip: CommitID, given facts: SourceFacts?,
+    keyIDs: () async -> Set<UInt64>? = { nil }
   ) async throws -> CommitStatus {
     let repository: GitRepository = clone.repository
     var request = PullRequestFacts(head: head, title: title)
@@ -61,17 +63,28 @@ struct MergeCheck: Sendable {
     {
       return status(.success, "no changes to the configuration")
     }
+    var errors: [Diagnostic] = verdict.errorsBesideSignatures
+    if errors.isEmpty, let old: KeySpace = try keys(of: tip),
+      let new: KeySpace = try keys(of: result),
+      case let added = NewSealedValues(from: old, to: new), !added.isEmpty
+    {
+      errors = await keyIDs().map(added.errors) ?? []
+    }
     // The signature depends on the real merge commit, which doesn't exist yet.
     let ruling: Settings? = readSettings(try repository.tree(of: facts?.live?.commit ?? tip))
     return status(
-      of: verdict,
+      of: verdict, errors: errors.map(repository.directory.qualified),
       needsSignature: requiresSignatures || ruling?.requiresSignatures == true
         || verdict.compilation.diagnostics.hasErrors)
   }
 
-  private func status(of verdict: MergeVerdict, needsSignature: Bool) -> CommitStatus {
-    let errors: [Diagnostic] = verdict.errorsBesideSignatures.map(
-      clone.repository.directory.qualified)
+  private func keys(of commit: CommitID) throws -> KeySpace? {
+    compileValues(try clone.repository.tree(of: commit), cache: cache).knownKeys
+  }
+
+  private func status(of verdict: MergeVerdict, errors: [Diagnostic], needsSignature: Bool)
+    -> CommitStatus
+  {
     guard let first: Diagnostic = errors.first else {
       // Providers cut the description, so warnings come before the conditions of other merge methods.
       let terms: [String] =

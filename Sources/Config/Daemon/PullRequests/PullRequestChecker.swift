@@ -1,3 +1,4 @@
+import Checkout
 import Compiler
 import ConfigSyncClient
 import GitSource
@@ -36,6 +37,8 @@ actor PullRequestChecker {
     var base: Base
     var status: CommitStatus
     var validatedAt: ContinuousClock.Instant
+    /// True if the status may change without a new commit, because a key may be added.
+    var dependsOnKeys: Bool
     /// The status that the provider has.
     var delivered: CommitStatus?
     /// The time at which the provider last rejected the status.
@@ -49,6 +52,7 @@ actor PullRequestChecker {
   private let context: String
   private let signers: TrustedSigners
   private let presence: SourcePresence
+  private let secrets: SecretSettings
   private let directory: String
   private let logger: Logger
   private var check: MergeCheck?
@@ -66,7 +70,7 @@ actor PullRequestChecker {
     return try file.statuses.enumerated().compactMap { index, destination in
       guard destination.pullRequests != .none, case .status(let address, _) = destination.address,
         let source = file.sources.first(where: { $0.name == destination.source }),
-        let presence = followed.first(where: { $0.name == source.name })?.figures.presence,
+        let running: FollowedSource = followed.first(where: { $0.name == source.name }),
         try GitRemote(source.url) != nil
       else { return nil }
       let identity: [String] = [
@@ -75,14 +79,14 @@ actor PullRequestChecker {
       let list: PullRequestList = lists[identity] ?? PullRequestList()
       lists[identity] = list
       return PullRequestChecker(
-        of: source, to: destination, trusting: file.signers, presence: presence, list: list,
+        of: source, to: destination, trusting: file.signers, beside: running, list: list,
         in: "\(directory)/pull-requests/\(source.name)-\(index)", logger: logger)
     }
   }
 
   private init?(
     of source: DaemonFile.Source, to destination: FeedbackDestination,
-    trusting signers: TrustedSigners, presence: SourcePresence, list: PullRequestList,
+    trusting signers: TrustedSigners, beside running: FollowedSource, list: PullRequestList,
     in directory: String, logger: Logger
   ) {
     guard case .status(let address, let context) = destination.address else { return nil }
@@ -93,7 +97,8 @@ actor PullRequestChecker {
     self.address = address
     self.context = context
     self.signers = signers
-    self.presence = presence
+    presence = running.figures.presence
+    secrets = running.secrets
     self.directory = directory
     self.list = list
     self.logger = logger
@@ -101,7 +106,6 @@ actor PullRequestChecker {
 
   /// Polls at the source's interval and after each webhook, until the task is cancelled.
   func run(_ client: ConfigClient) async {
-    let records: RecordReader = RecordReader(EtcdRecordStore(client, reading: .linearizable))
     var backoff: Backoff = Limits.backoff
     while !Task.isCancelled {
       var pause: Duration = Limits.spacing
@@ -109,7 +113,7 @@ actor PullRequestChecker {
       do {
         let condition: ReconcilerCondition = presence.current.condition
         if condition.isActive, let name: String = condition.entitledSource {
-          isIdle = try await round(of: name, in: records)
+          isIdle = try await round(of: name, in: client)
         } else {
           // The active reconciler may replace these statuses.
           entries = [:]
@@ -135,7 +139,8 @@ actor PullRequestChecker {
   /// Brings the statuses up to date.
   ///
   /// - Returns: false if pull requests are left for the next round.
-  private func round(of name: String, in records: RecordReader) async throws -> Bool {
+  private func round(of name: String, in client: ConfigClient) async throws -> Bool {
+    let records = RecordReader(EtcdRecordStore(client, reading: .linearizable))
     let forge = ForgeClient(
       address, token: try await destination.token(),
       by: try RequestSender(authorities: destination.authoritiesFile))
@@ -170,7 +175,9 @@ actor PullRequestChecker {
       if needsValidation(head.commit, on: base) {
         guard budget > 0 else { return false }
         budget -= 1
-        try await validate(head.commit, from: head.fork, on: base, with: check)
+        try await validate(head.commit, from: head.fork, on: base, with: check) { [secrets] in
+          await secrets.keyIDs(of: name, beside: client)
+        }
       }
       try await deliver(head.commit, to: forge, with: check)
     }
@@ -211,13 +218,17 @@ actor PullRequestChecker {
 
   private func needsValidation(_ head: CommitID, on base: Base) -> Bool {
     guard let entry: Entry = entries[head], entry.base == base else { return true }
-    return entry.status.state == .error && .now > entry.validatedAt + Limits.retryDelay
+    let mayRecover: Bool =
+      entry.status.state == .error || entry.status.state == .failure && entry.dependsOnKeys
+    return mayRecover && .now > entry.validatedAt + Limits.retryDelay
   }
 
   private func validate(
-    _ head: CommitID, from fork: OpenPullRequest?, on base: Base, with check: MergeCheck
+    _ head: CommitID, from fork: OpenPullRequest?, on base: Base, with check: MergeCheck,
+    keyIDs: () async -> Set<UInt64>?
   ) async throws {
     var status: CommitStatus
+    var dependsOnKeys: Bool = false
     do {
       if let fork {
         try await check.clone.fetchHead(of: fork)
@@ -225,7 +236,11 @@ actor PullRequestChecker {
         guard try check.clone.repository.holds(head) else { return }
       }
       status = try await check.status(
-        of: head, titled: base.title, into: base.tip, given: base.facts)
+        of: head, titled: base.title, into: base.tip, given: base.facts
+      ) {
+        dependsOnKeys = true
+        return await keyIDs()
+      }
     } catch {
       try Task.checkCancellation()
       // The error may name files of this machine, and the status may be public.
@@ -237,7 +252,8 @@ actor PullRequestChecker {
       }
     }
     entries[head] = Entry(
-      base: base, status: status, validatedAt: .now, delivered: entries[head]?.delivered)
+      base: base, status: status, validatedAt: .now, dependsOnKeys: dependsOnKeys,
+      delivered: entries[head]?.delivered)
   }
 
   /// Sends a status unless the provider has it.

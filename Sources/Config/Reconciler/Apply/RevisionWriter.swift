@@ -98,6 +98,7 @@ struct RevisionWriter {
       branch: inputs.source.branch ?? store.actual.headRecord?.branch, prefix: settings.prefix,
       access: access)
     record.declaredPrefix = settings.declaredPrefix.map(CommitRecord.prefix)
+    record.secretRepository = secrets.stage.access.repository ?? secrets.stage.recordedRepository
     record.delegated = settings.delegated
     record.directory = inputs.source.directory
     record.rollout = publication.outcome

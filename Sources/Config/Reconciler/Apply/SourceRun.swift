@@ -26,6 +26,7 @@ final class SourceRun {
     store = SourceStore(inputs, reader: reader, actual: actual, memory: memory)
     secrets = SecretSync(
       inputs, store: store, stage: memory.secrets ?? SecretStage(reconciler.secrets))
+    secrets.stage.recordedRepository = actual.headRecord?.secretRepository
     marks = MarkSync(inputs, store: store)
     restore = RestoreTracker(
       inputs: inputs, store: store, memory: memory, watermarks: reconciler.watermarks)

@@ -98,6 +98,7 @@ extension SourceReconciler {
       from: try await store.access(unlessAt: nil) ?? StoredAccess(), after: AppliedAccess(),
       to: policy)
     var stage = SecretStage(secrets)
+    stage.recordedRepository = options.storedFacts?.secretRepository
     let opened = await stage.open(compilation, of: actual.source)
     let values = opened.keys.reduce(into: [:]) {
       $0[$1.path] = (try? $1.value.get()) ?? Plaintext.unknown
@@ -107,6 +108,7 @@ extension SourceReconciler {
     var record: CommitRecord = first.record(
       facts, signedBy: nil, prefix: compilation.settings.prefix)
     record.directory = source.directory
+    record.secretRepository = stage.recordedRepository
     record.scope = options.scope ?? .whole
     record.files = files.isAhead ? files : nil
     var transaction = try first.transaction(
@@ -234,6 +236,9 @@ extension ReconcileReport {
   fileprivate var waiting: String? {
     if let suspension { return "suspended by \(suspension.by): \(suspension.reason)" }
     guard applied == 0 || hasOrdinaryCommits else { return nil }
-    return freeze.map { "frozen until \($0.endText) (freeze window '\($0.window)')" }
+    return freeze.map { freeze in
+      "frozen until \(freeze.endText) (freeze window '\(freeze.window)')"
+        + (freeze.under.stored.map { ", for sources with keys under " + shortList(of: $0) } ?? "")
+    }
   }
 }

@@ -11,6 +11,8 @@ package struct SourceFacts: Hashable, Sendable {
   /// The rollout settings that replace those of configsync.yaml; nil if there are none, or if they are unknown.
   package var ownRollout: RolloutSettings?
   private(set) var ignoresAccess: Bool = false
+  /// See `CommitRecord.secretRepository`.
+  private(set) var secretRepository: String?
   /// The commit that has failed the latest rollout.
   private(set) var failedCommit: CommitID?
   /// The errors of the waiting commits that the reconciler has refused.
@@ -32,6 +34,7 @@ package struct SourceFacts: Hashable, Sendable {
     store = (status.name, records)
     live = status.liveFiles
     ignoresAccess = status.scope.ignoresAccess
+    secretRepository = status.headRecord?.secretRepository
     rejections = try await records.latestRejections(of: status.name)
     failedCommit = status.rollout?.record.failure?.commit
     refusals = status.openRefusals.reduce(into: [:]) {

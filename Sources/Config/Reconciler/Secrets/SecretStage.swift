@@ -42,6 +42,8 @@ package struct SecretStage: Sendable {
   private var results: [Secret: Result<OpenedSecret, SecretFailure>] = [:]
   /// The uptime from which the store's secrets are to be compared again; nil if nothing but a commit changes them.
   var nextLook: Duration?
+  /// See `CommitRecord.secretRepository`. It counts beside the source's name, unless `access` names a repository.
+  var recordedRepository: String?
 
   package init(_ access: SecretAccess) { self.access = access }
 
@@ -121,11 +123,12 @@ package struct SecretStage: Sendable {
 
   /// Makes `results` those of exactly these secrets.
   private mutating func fetch(_ secrets: [Secret], of source: String) async {
-    let repository = access.repository ?? source
+    let repository: String = access.repository ?? recordedRepository ?? source
+    let accepted: [ExactText] = [repository, access.repository ?? source].map { ExactText($0) }
     var wanted: Set<Secret> = []
     var missing: [Secret] = []
     for secret in secrets where wanted.insert(secret).inserted && results[secret] == nil {
-      guard case .sealed(let value) = secret, value.binding.repository != ExactText(repository)
+      guard case .sealed(let value) = secret, !accepted.contains(value.binding.repository)
       else {
         missing.append(secret)
         continue
