@@ -44,6 +44,8 @@ package struct BootstrapFinish: Sendable {
     let deadline: ContinuousClock.Instant = .now + timeout
     try await wait(for: "the members", until: deadline, check: absentMembers)
     let isFirstRun: Bool = state.phase != .running
+    // A directory of 0.14.0 may lack this.
+    if state.only != nil { state.reconcilerIsRoot = true }
     try await directory.withAdministrator(of: state, enablePermissions)
     directory.terminal.say("permissions are enabled")
     state.phase = .running

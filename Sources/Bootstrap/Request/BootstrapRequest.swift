@@ -131,8 +131,10 @@ package struct BootstrapRequest: Sendable {
     let prefix: ConfigPath = try state.sourcePrefix(within: folder.settings.prefix)
     state.prefix = prefix.isBare ? "/" : prefix.inside
     state.path = directory.path
+    // With `only`, another cluster's first person may create access.yaml at any time.
     state.reconcilerIsRoot =
-      prefix.isBare || folder.tree.files.contains { $0.path == Settings.accessFileName }
+      prefix.isBare || state.only != nil
+      || folder.tree.files.contains { $0.path == Settings.accessFileName }
     return folder
   }
 

@@ -28,11 +28,21 @@ struct UserMentions {
   func steps(bindings: [ManagedRoles.Conflict]) -> [String] {
     var steps: [String] = []
     var roles: Set<String> = []
+    var elsewhere: [String] = []
     for binding in (files ?? []).flatMap({ Self.items(of: $0["bindings"]) }) {
       guard case .string(let role)? = binding["role"]?.content else { continue }
-      for item in Self.items(of: binding["identities"]) where item.content == .string(user) {
-        roles.insert(role)
-        steps.append("Remove the binding to \(role) at \(item.span.fileAndLine).")
+      for item in Self.items(of: binding["identities"]) {
+        guard case .string(let identity) = item.content else { continue }
+        if identity == user {
+          roles.insert(role)
+          steps.append("Remove the binding to \(role) at \(item.span.fileAndLine).")
+        } else if let own = Self.parts(of: user), let other = Self.parts(of: identity),
+          own.name == other.name
+        {
+          elsewhere.append(
+            "\(identity) still has the role \(role) at \(item.span.fileAndLine). If that is the same person, "
+              + "repeat this with the --dir of the cluster '\(other.cluster)'.")
+        }
       }
     }
     for binding in bindings {
@@ -40,7 +50,12 @@ struct UserMentions {
         "Remove the binding to \($0) from the access.yaml of the source \(binding.source)."
       }
     }
-    return steps + authorSteps
+    return steps + elsewhere + authorSteps
+  }
+
+  /// Splits an identity from `bootstrap user add`; nil for any other.
+  private static func parts(of identity: String) -> (cluster: Substring, name: Substring)? {
+    identity.wholeMatch(of: /spiffe:\/\/([^\/]+)\/user\/(.+)/).map { ($0.1, $0.2) }
   }
 
   private var authorSteps: [String] {
