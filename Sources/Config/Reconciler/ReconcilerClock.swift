@@ -8,6 +8,8 @@ public struct Freeze: Hashable, Sendable {
   /// End of the freeze, in seconds since 1970.
   public var end: Int64
   let start: Int64
+  /// See `FreezeWindow.under`.
+  var under: KeyFilter = .all
 
   /// End of the freeze, as an RFC 3339 time.
   public var endText: String { timestamp(secondsSince1970: end) }
@@ -48,7 +50,7 @@ public struct ReconcilerClock: Sendable {
       guard let start = try start(of: window, before: now) else { continue }
       let end = start + Int64(window.minutes) * 60
       if now < end, end > longest?.end ?? Int64.min {
-        longest = Freeze(window: window.text, end: end, start: start)
+        longest = Freeze(window: window.text, end: end, start: start, under: window.under)
       }
     }
     return longest

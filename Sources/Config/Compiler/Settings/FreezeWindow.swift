@@ -12,7 +12,7 @@ public struct FreezeWindow: Hashable, Sendable {
   public var text: String
   public var span: SourceSpan
   /// The freeze holds each source that publishes a key under one of these prefixes.
-  var under: KeyFilter = .all
+  package var under: KeyFilter = .all
 
   /// Returns an error for each prefix without keys, since it would freeze nothing.
   func errors(given keys: KeySpace) -> [Diagnostic] {

@@ -146,7 +146,7 @@ final class SourceObserver {
     baseline.policy = rules.rollbacks
     baseline.skipsOverwritten = rules.skipsOverwritten
     guard baseline.files != nil || start == nil,
-      let current: Freeze = try inputs.clock.freeze(by: rules.freezes)
+      let current: Freeze = try inputs.freeze(under: rules)
     else { return }
     freezeOverride = inputs.options.freezeOverride ?? records.rollout?.freezeOverride
     guard freezeOverride == nil else { return }

@@ -146,9 +146,8 @@ final class SourceRun {
   /// Compares all keys with the store's commit and restores the changed ones, unless the source is suspended.
   private func restoreKeys(_ observer: SourceObserver) async throws {
     if report.freeze == nil, inputs.options.freezeOverride == nil {
-      report.freeze = try await inputs.clock.freeze(
-        by: observer.reader.rules(after: store.actual.liveFiles, for: observer.waiting.first)?
-          .freezes ?? [])
+      report.freeze = try await inputs.freeze(
+        under: observer.reader.rules(after: store.actual.liveFiles, for: observer.waiting.first))
     }
     guard store.actual.mode != .suspended else { return }
     report.lookedForDrift = report.freeze == nil
