@@ -42,6 +42,7 @@ package struct KeyGeneration {
     var files: [(role: String, path: String)] = [("reconciler", privateKeyFile)]
     if let recoveryKeyFile { files.append(("recovery", recoveryKeyFile)) }
     for file in files { try checkCreatable(file.path, outside: clone) }
+    let sharing: [String] = keyFilesThatShareKeys(in: clone)
     var lines: [String] = [
       "# 'configsync secret seal' encrypts to these public keys. Review every change to this file."
     ]
@@ -58,6 +59,23 @@ package struct KeyGeneration {
     lines += recoveryKeys.map { "\($0)  # recovery key" }
     try clone.write(lines.flatMap { "\($0)\n".utf8 }, to: keyFile)
     report("wrote \(keyFile): \(nextStep(in: clone))")
+    for other in sharing {
+      report(
+        "\(other) still has a replaced key: put the new keys of \(keyFile) in its place, and run "
+          + "'\(SealMismatch.command("rotate", for: other))'")
+    }
+  }
+
+  /// Returns the other key files with a key that is about to be replaced, as a file of combined keys has.
+  private func keyFilesThatShareKeys(in clone: SealingFolder) -> [String] {
+    // A missing or invalid file has no key.
+    func keys(in file: String) -> [String] {
+      (try? clone.publicKeys(in: file))?.map { "\($0)" } ?? []
+    }
+    let replaced = Set(keys(in: keyFile)).subtracting(recoveryKeys)
+    return ([KeyFile.publicName] + clone.settings.namedKeyFiles).filter {
+      $0 != keyFile && !replaced.isDisjoint(with: keys(in: $0))
+    }
   }
 
   private func nextStep(in clone: SealingFolder) -> String {

@@ -140,14 +140,23 @@ extension Settings {
 
   fileprivate func absence(ofKeyFile keyFile: String) -> OperationError {
     let hint: String = "create it with '\(SealMismatch.command("keygen", for: keyFile))'"
+    guard keyFile == KeyFile.publicName else {
+      return OperationError(
+        .unknown,
+        "the repository has no \(keyFile), which 'sealTo' names in configsync.yaml: \(hint)")
+    }
+    guard namedKeyFiles.isEmpty else {
+      // No reconciler would have a new key.
+      return OperationError(
+        .unknown,
+        "no rule with 'sealTo' matches this file, and the repository has no \(keyFile). Seal the value in each "
+          + "environment's own file. If they share it, combine their keys: "
+          + "cat \(namedKeyFiles.map(Quoting.shell).joined(separator: " ")) > \(keyFile)")
+    }
     return OperationError(
       .unknown,
-      keyFile == KeyFile.publicName
-        ? "the repository has no \(keyFile): \(hint). "
-          + (namedKeyFiles.isEmpty
-            ? "For a source in a subdirectory, pass --path instead"
-            : "It is used for files that no rule with 'sealTo' matches")
-        : "the repository has no \(keyFile), which 'sealTo' names in configsync.yaml: \(hint)")
+      "the repository has no \(keyFile): \(hint). For a source in a subdirectory, pass --path instead"
+    )
   }
 }
 
