@@ -42,13 +42,15 @@ struct StatusCommand: AsyncParsableCommand {
   func run() async throws {
     guard !consumers else { return try await listConsumersOfRelay() }
     let limit = events
+    let isText: Bool = form.output == .text
     let status = try await cluster.withClientOfAllMembers { client in
       let health: ClusterHealth = try await client.health(depth: .status)
       let report: HealthReport = try await cluster.healthReport(of: health, from: client)
       guard report.hasRecords else { return ClusterStatus(report, lastPolls: [:], events: []) }
       var status: ClusterStatus = ClusterStatus(
         report, lastPolls: try await client.lastPolls(in: report),
-        events: try await client.records(health.consistency).events(atMost: limit))
+        events: try await client.records(health.consistency).events(
+          atMost: limit, hidesUnrelated: isText))
       if !report.relays.isEmpty { status.relays = report.relays }
       status.consumers = status.consumers.map(selected)
       return status

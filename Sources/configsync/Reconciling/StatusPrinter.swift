@@ -112,7 +112,7 @@ struct StatusPrinter {
 
   /// Prints the open refusals other than the one among the problems.
   private func printEarlierRefusals(of source: ClusterStatus.Source) {
-    for refusal in source.refused where refusal.commit != source.brokenBy {
+    for refusal in source.refused where refusal.commit != source.brokenBy && !refusal.isUnrelated {
       let line: String =
         "\(source.name) also refused \(refusal.commit.prefix(9)) by \(refusal.author): \(refusal.subject)"
       print()

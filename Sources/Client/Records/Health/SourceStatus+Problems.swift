@@ -34,11 +34,19 @@ extension SourceStatus {
     }
   }
 
+  /// The advice for a wait that is held up by a source that its commit doesn't concern.
+  package static let narrowingAdvice: String =
+    "to wait only for the commit's own source, name it with --source or --context"
+
   /// Returns the problems that `status` shows for the source, with their fixes; nil if it has none.
   package func obstacles(now: Int64) -> String? {
-    let idle: HealthProblem? = state?.isIdle == true ? state?.problem(of: name, scope: scope) : nil
-    let found: [HealthProblem] = problems(now: now) + [idle].compactMap(\.self)
-    return found.isEmpty ? nil : found.map { "\($0.text) (fix: \($0.fix))" }.joined(separator: "; ")
+    var found: [String] = problems(now: now).map { "\($0.text) (fix: \($0.fix))" }
+    if let state, state.isIdle == true {
+      found.append(
+        "source \(name) is frozen \(oneLine(state.message)), and no waiting commit concerns it (fix: \(Self.narrowingAdvice))"
+      )
+    }
+    return found.isEmpty ? nil : found.joined(separator: "; ")
   }
 
   private var scopeProblems: [HealthProblem] {
@@ -64,7 +72,13 @@ extension SourceStatus {
   }
 
   /// The open refusals of the commits that concern the source.
-  private var ownRefusals: [RefusedCommit] { openRefusals.filter { $0.record.isUnrelated != true } }
+  ///
+  /// If the commit that broke the branch was rejected, only the unrelated ones show that the source is stuck. A failed
+  /// rollout is a problem of its own.
+  private var ownRefusals: [RefusedCommit] {
+    let own: [RefusedCommit] = openRefusals.filter { $0.record.isUnrelated != true }
+    return own.isEmpty && rollout?.record.failure == nil ? openRefusals : own
+  }
 
   /// The refused commit that introduced the latest one's first error. Later commits only inherit it.
   package var breakingRefusal: RefusedCommit? {

@@ -83,16 +83,32 @@ extension RecordReader {
 
   /// Returns the latest events of all sources, latest first. A record that was written several times
   /// yields one event, for its last write.
-  package func events(atMost limit: Int) async throws -> [RecordedEvent] {
+  ///
+  /// - Parameter hidesUnrelated: true to leave out the commits that don't concern their source.
+  package func events(atMost limit: Int, hidesUnrelated: Bool = false) async throws
+    -> [RecordedEvent]
+  {
     guard limit > 0 else { return [] }
     // Heads and leases are among the latest records, but are not events.
     let found: [StoredRecord] = try await latest(
       limit, under: ReservedKeys.sources, pageSize: limit + 4
     ) { record in
-      record.name?.kind == .access
-        ? nil : decode(record).flatMap(RecordedEvent.init).map { _ in record }
+      guard record.name?.kind != .access, let decoded: SourceRecord = decode(record),
+        RecordedEvent(decoded) != nil, !(hidesUnrelated && decoded.isUnrelated)
+      else { return nil }
+      return record
     }.values
     return try await decodeSigned(found).compactMap(RecordedEvent.init)
+  }
+}
+
+extension SourceRecord {
+  fileprivate var isUnrelated: Bool {
+    switch content {
+    case .commit(let record): record.isUnrelated
+    case .refusal(let record): record.isUnrelated == true
+    default: false
+    }
   }
 }
 

@@ -70,6 +70,10 @@ package struct ClusterStatus: Sendable, Encodable {
     package var author: String
     package var subject: String
     package var finding: String
+    /// See `CommitRecord.isUnrelated`. It is not part of the JSON.
+    package var isUnrelated: Bool
+
+    private enum CodingKeys: CodingKey { case commit, author, subject, finding }
   }
 
   package let cluster: ClusterHealth
@@ -175,6 +179,6 @@ extension ClusterStatus.Refusal {
     let facts: CommitFacts = refusal.record.facts
     self.init(
       commit: facts.commit.text, author: facts.changeAuthor.name, subject: facts.title,
-      finding: refusal.firstFinding ?? "")
+      finding: refusal.firstFinding ?? "", isUnrelated: refusal.record.isUnrelated == true)
   }
 }
