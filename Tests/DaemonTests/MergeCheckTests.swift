@@ -16,7 +16,7 @@ struct MergeCheckTests {
   private let directory: TemporaryFolder
 
   private static let needsOpener: String =
-    "success: valid if merged with an owner as its opener if squashed"
+    "success: valid if merged but squash it only if an owner opened it"
 
   init() throws {
     git = try GitFixture()

@@ -23,7 +23,7 @@ package enum MergeFailure {
     case .refused(let method, _): "but not \(method.rawValue)"
     case .title(let word, _): "with \(word) in the title if squashed"
     case .subject(let word, _): "with \(word) in the commit's subject if squashed"
-    case .opener, .unknownOpener: "with an owner as its opener if squashed"
+    case .opener, .unknownOpener: "but squash it only if an owner opened it"
     case .draft: "but a rebase publishes a draft without 'overwritten: skip'"
     }
   }

@@ -15,6 +15,8 @@ package struct SourceConcern: Sendable {
   private let liveCommit: CommitID?
   /// The errors that don't count, because they depend on a merge that doesn't exist yet.
   package var ignoredErrors: Set<DiagnosticCode> = []
+  /// False if only the commit's own changes count, and not the rejected commits that it would publish.
+  package var countsRejections: Bool = true
 
   private var source: any ConfigSource { review.source }
 
@@ -55,7 +57,7 @@ package struct SourceConcern: Sendable {
         changes.append((parent, named))
       }
     }
-    guard let live: CommitID = liveCommit,
+    guard countsRejections, let live: CommitID = liveCommit,
       try await !source.isAncestor(commit, of: live)
     else { return false }
     return try await review.rejectedCommit(publishedBy: commit) != nil
