@@ -34,25 +34,43 @@ import Testing
       ], "First")
   }
 
-  @Test func aRollbackEditsOnlyTheSourcesFiles() async throws {
+  @Test func aRollbackUndoesACommitEverywhere() async throws {
+    try await run(only: "/staging/")
+    try git.commit(Self.both.merging(["base/api.yaml": "shared: 1\n"]) { $1 }, "Harmful")
+    try await run(only: "/staging/")
+    let decision: RollbackPlanner.Decision = try await plan(.undoLatest)
+    #expect(try git.run("diff", "--name-only", "HEAD^", decision.commit.text) == "")
+    #expect(decision.preview.changes?.map(\.key) == ["/staging/api/shared", "/staging/api/v"])
+    #expect(
+      decision.preview.sharedChanges.map(\.key) == ["/production/api/shared", "/production/api/v"])
+    #expect(decision.refusal == nil && decision.denials.isEmpty)
+  }
+
+  @Test func aRollbackNamesAnotherSourcesFreeze() async throws {
+    try git.commit(
+      [
+        "configsync.yaml": """
+        apiVersion: configsync/v1
+        layers: {staging: [base], production: [base]}
+        rollbacks: always
+        freeze: [{cron: "0 3 * * *", duration: 1h, under: [/production/]}]
+        """
+      ], "Freeze")
     try await run(only: "/staging/")
     try git.commit(Self.both, "Harmful")
     try await run(only: "/staging/")
-    let decision: RollbackPlanner.Decision = try await plan(.undoLatest)
+    let warnings: [String] = try await plan(.undoLatest).preview.warnings
+    #expect(warnings.last?.hasSuffix("passes that freeze: /production/api/v") == true)
+  }
+
+  @Test func aReturnToAnEarlierStateEditsOnlyTheSourcesFiles() async throws {
+    let revision: Int64 = try #require(await run(only: "/staging/").revisions.last)
+    try git.commit(Self.both, "Harmful")
+    try await run(only: "/staging/")
+    let decision: RollbackPlanner.Decision = try await plan(.restore(.revision(revision)))
     #expect(try git.run("diff", "--name-only", "HEAD", decision.commit.text) == "staging/api.yaml")
     #expect(decision.preview.changes?.map(\.key) == ["/staging/api/v"])
     #expect(decision.preview.warnings.isEmpty && decision.refusal == nil)
-  }
-
-  @Test func aRollbackOfASharedLayerNamesTheOtherKeys() async throws {
-    try await run(only: "/staging/")
-    try git.commit(["base/api.yaml": "shared: 1\n", "production/api.yaml": "v: 1\n"], "Harmful")
-    try await run(only: "/staging/")
-    let decision: RollbackPlanner.Decision = try await plan(.undoLatest)
-    #expect(try git.run("diff", "--name-only", "HEAD", decision.commit.text) == "base/api.yaml")
-    #expect(decision.preview.changes?.map(\.key) == ["/staging/api/shared"])
-    let warnings: String = decision.preview.warnings.joined()
-    #expect(warnings.contains("/production/api/shared") && !warnings.contains("/production/api/v"))
   }
 
   /// The commit moves production's value into the shared layer, and so changes only staging's keys.

@@ -1,5 +1,5 @@
 package import Compiler
-import RecordModel
+package import RecordModel
 
 /// A freeze that has begun: until it ends, nothing is applied.
 public struct Freeze: Hashable, Sendable {
@@ -9,7 +9,7 @@ public struct Freeze: Hashable, Sendable {
   public var end: Int64
   let start: Int64
   /// See `FreezeWindow.under`.
-  var under: KeyFilter = .all
+  package var under: KeyFilter = .all
 
   /// End of the freeze, as an RFC 3339 time.
   public var endText: String { timestamp(secondsSince1970: end) }

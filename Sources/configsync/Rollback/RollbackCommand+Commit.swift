@@ -28,9 +28,10 @@ extension RollbackCommand {
           flags.pullRequest == nil ? "Push this to '\($0)'" : "Open a pull request"
         }
         ?? "Commit this"
+      let others: String = decision.preview.sharedChanges.isEmpty ? "" : " and the other sources"
       try confirm(
-        action + (rollback.source.map { " for source \($0.name)" } ?? ""), preview: decision.preview
-      )
+        action + (rollback.source.map { " for source \($0.name)\(others)" } ?? ""),
+        preview: decision.preview)
     }
     let handover: Handover = try await rollback.publish(&decision, repeatedBy: command)
     report.add(handover, of: decision.commit)
@@ -66,6 +67,7 @@ extension RollbackCommand {
       flags.branch.map { "--branch \($0)" }, flags.push ? "--push" : nil,
       flags.pullRequest.map { "--pull-request \($0.rawValue)" },
       flags.forgeApi.map { "--forge-api \($0)" }, flags.wait ? "--wait" : nil,
+      cluster.flags.endpoints.map { "--endpoints \($0)" }, reason.map { _ in "--reason TEXT" },
       yes ? "--yes" : nil, dryRun ? "--dry-run" : nil,
     ]
     return printableLine(words.compactMap { $0 }.joined(separator: " "))

@@ -100,6 +100,7 @@ struct RollbackCommand: AsyncParsableCommand {
       throw ValidationError("specify a commit to revert, or a commit to restore with --to")
     }
     if keepSecrets, to == nil { throw ValidationError("--keep-secrets requires --to") }
+    if shared, to == nil { throw ValidationError("--shared requires --to") }
     guard flags.branch == nil || namesDelivery || isAttended else {
       throw ValidationError("--branch requires --push; otherwise, check out the branch instead")
     }

@@ -13,6 +13,12 @@ for name in staging production; do
   background $name "$program" run --repo "$work/origin.git" --interval 1h --source $name --only /$name/ --access ignore
   eventually has /$name/api/v 1
 done
+# A revert undoes a commit in both sources, so the branch is all that it needs.
+echo 'v: 0' | tee staging/api.yaml >production/api.yaml && commit && git push -q
+for name in staging production; do configsync sync --source $name >/dev/null; done
+says 2 'choose one with --source' configsync rollback HEAD --push --dry-run
+says 0 '/staging/api/v: 0 → 1' configsync rollback HEAD --push --branch main --dry-run
+
 echo 'v: 2' >staging/api.yaml && commit
 staged=$(git rev-parse HEAD)
 echo 'v: 666' >production/api.yaml && commit
@@ -24,3 +30,4 @@ warning='live in source production'
 says 1 "$warning" configsync set staging/api/v 3 --push
 same "$(git -C "$work/origin.git" rev-parse main)" "$(git rev-parse HEAD)"
 says 0 "$warning" configsync rollback "$staged" --source staging --push --dry-run
+says 2 'requires --to' configsync rollback "$staged" --shared

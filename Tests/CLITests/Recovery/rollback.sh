@@ -56,7 +56,7 @@ commit
 replicas 1
 sync
 bad=$(git rev-parse --short=9 HEAD)
-says 1 "'rollbacks: exempt' or 'rollbacks: always' to configsync.yaml, then run 'configsync rollback $bad'" configsync rollback HEAD
+says 1 "'rollbacks: exempt' or 'rollbacks: always' to configsync.yaml, then run 'configsync rollback $bad --source shop'" configsync rollback HEAD
 says 1 '' grep -e --force "$work/commands.log"
 echo 'rollbacks: exempt' >>configsync.yaml
 commit

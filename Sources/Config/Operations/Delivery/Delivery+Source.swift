@@ -32,6 +32,7 @@ extension Delivery {
     fileprivate let isCloneFollowed: Bool
     fileprivate let isRelativeToHead: Bool
     fileprivate let hasIgnoredDev: Bool
+    fileprivate let isClusterSilent: Bool
   }
 
   /// The source that a commit is for, and its repository.
@@ -46,6 +47,8 @@ extension Delivery {
     let publishes: Bool
     /// True if the only source of the repository is that of `configsync dev`, which doesn't count for a remote.
     let hasIgnoredDev: Bool
+    /// True if the current cluster doesn't respond.
+    let isClusterSilent: Bool
   }
 
   private typealias Match = (sources: [SourceStatus], isCloneFollowed: Bool)
@@ -69,9 +72,10 @@ extension Delivery {
     let real: Match? = try withoutDev(answer, for: clues, in: search.clone)
     if real == nil { try requireBranchOfNamedSource(in: search.clone) }
     return Resolution(
-      status: try onlySource(among: real?.sources ?? [], in: search.clone),
+      status: try onlySource(among: real?.sources ?? [], for: clues, in: search.clone),
       repository: search.clone, temporary: clone, isCloneFollowed: real?.isCloneFollowed ?? false,
-      isRelativeToHead: clues.isRelativeToHead, hasIgnoredDev: answer != nil && real == nil)
+      isRelativeToHead: clues.isRelativeToHead, hasIgnoredDev: answer != nil && real == nil,
+      isClusterSilent: answer == nil)
   }
 
   /// Opens the source's repository, and clones it if the user's clone is of another one.
@@ -93,17 +97,24 @@ extension Delivery {
       status: status, repository: repository, location: location, clone: clone,
       publishes: route.namesRemote && (location == repo || repository.isBare)
         || route.prefersRemote && repository.hasRemote && !repository.isPolled(by: status),
-      hasIgnoredDev: found.hasIgnoredDev)
+      hasIgnoredDev: found.hasIgnoredDev, isClusterSilent: found.isClusterSilent)
   }
 
   /// Returns nil if there is no source, or if the commit needs none.
-  private func onlySource(among sources: [SourceStatus], in clone: GitRepository?) throws
+  private func onlySource(among sources: [SourceStatus], for clues: Clues, in clone: GitRepository?)
+    throws
     -> SourceStatus?
   {
     guard sources.count <= 1 else {
       // A commit for the current branch needs only a directory.
-      if route == .currentBranch, sources.allSatisfy({ $0.directory == clone?.directory }) {
-        return nil
+      if sources.allSatisfy({ $0.directory == clone?.directory }) {
+        if route == .currentBranch { return nil }
+        // With the branch, nothing is left to choose: the revert of a commit undoes it in every source.
+        if selection.branch != nil, clues.commit != nil, !clues.isRestore, !clues.needsCluster,
+          let source: SourceStatus = sources.first(where: { !$0.scope.only.isAll })
+        {
+          return source
+        }
       }
       throw OperationError(
         .unknown,

@@ -7,13 +7,22 @@ package import Records
 
 /// A source that a commit reaches, and the cluster that has it.
 package struct ReachedSource: Sendable {
+  struct Identity: Hashable {
+    let context: String?
+    let source: String
+  }
+
   package let status: SourceStatus
   let cluster: any ClusterConnection
   let isInCurrentCluster: Bool
 
+  var id: Identity { Identity(context: cluster.context, source: status.name) }
+
   /// The source's name for people, with its context if that is not the current one.
-  package var label: String {
-    status.name + (isInCurrentCluster ? "" : cluster.context.map { " in context \($0)" } ?? "")
+  package var label: String { isInCurrentCluster ? status.name : qualifiedName }
+
+  fileprivate var qualifiedName: String {
+    status.name + (cluster.context.map { " in context \($0)" } ?? "")
   }
 
   /// Returns true if the source publishes a key. Without a filter, it answers for all keys of its files.
@@ -43,5 +52,14 @@ package struct ReachedSource: Sendable {
       review.clock = .system
       return try await body(review)
     }
+  }
+}
+
+extension [ReachedSource] {
+  /// The names for people, such as "sources a, b". If one is in another cluster, each has its context.
+  var names: String {
+    let isLocal: Bool = allSatisfy(\.isInCurrentCluster)
+    return (count == 1 ? "source " : "sources ")
+      + shortList(of: map { isLocal ? $0.status.name : $0.qualifiedName })
   }
 }

@@ -59,8 +59,7 @@ package struct Rollback {
     case .restore(let state):
       earlier = state.latestCommit
       steps = [(state, LiveFiles(parent), .kept, cache.only)]
-      let subject: String = try repository.facts(of: earlier).subject
-      message = "Roll back to \"\(subject)\"\n\nThis restores the state of commit \(earlier).\n"
+      message = Rollback.message(restoring: try repository.facts(of: earlier))
     case .revert(let state, let previous):
       let facts: CommitFacts = try repository.facts(of: state.latestCommit)
       guard let before: LiveFiles = previous ?? facts.parents.first.map({ LiveFiles($0) }) else {
@@ -69,7 +68,7 @@ package struct Rollback {
       earlier = before.latestCommit
       message = Rollback.message(
         reverting: facts, since: earlier, droppingAllAfter: waiting?.commit)
-      if let waiting { steps.append((waiting, LiveFiles(parent), .reverted, cache.only)) }
+      if let waiting { steps = [(waiting, LiveFiles(parent), .reverted, cache.only)] }
       if try waiting.map({ try repository.isAncestor(state.commit, of: $0.commit) }) ?? true {
         steps.append((before, state, .reverted, reach ?? cache.only))
       }
@@ -169,6 +168,10 @@ package struct Rollback {
       reason: try repository.holds(commit)
         ? "its emergency rollback conflicts with its files; name an earlier revision with --to"
         : "this clone lacks it; run 'git fetch origin \(commit)'")
+  }
+
+  private static func message(restoring facts: CommitFacts) -> String {
+    "Roll back to \"\(facts.subject)\"\n\nThis restores the state of commit \(facts.commit).\n"
   }
 
   private static func message(

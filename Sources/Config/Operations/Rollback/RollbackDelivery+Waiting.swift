@@ -70,7 +70,8 @@ extension RollbackDelivery {
       waits || decision.isStaged && !isProposed
     else { return (.pending, false) }
     if let url: String = handover.pullRequest { delivery.tell("waiting for the merge of \(url)") }
-    let timeout: Duration = waits && !decision.preview.changesNothing ? delivery.timeout : .zero
+    let changesKeys: Bool = !decision.preview.changesNothing || !decision.sharedKeys.isEmpty
+    let timeout: Duration = waits && changesKeys ? delivery.timeout : .zero
     var wait = CommitWait(group: delivery.group, deadline: .now + timeout)
     wait.halts = isProposed ? [] : [.stopped]
     wait.followsRollouts = delivery.waiting == .untilLive
@@ -141,7 +142,7 @@ extension RollbackDelivery {
     -> [ReachedSource]
   {
     var needing: [ReachedSource] = []
-    for peer in coverage.awaited where peer.label != reach.chosen?.label {
+    for peer in coverage.awaited where peer.id != reach.chosen?.id {
       // If the source can't be read, the wait reports that.
       let isSpared: Bool? = try? await peer.cluster.follow {
         try await $0.source(peer.status).isSpared(by: decision)

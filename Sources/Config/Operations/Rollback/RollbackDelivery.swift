@@ -107,6 +107,11 @@ package struct RollbackDelivery {
     try check(decision, repeatedBy: command(decision.target))
     decision.preview.warnings += [coverage(of: decision).warning].compactMap(\.self)
     guard decision.isNew else { return decision }
+    if request.isRestore, site.isClusterSilent, remote != nil {
+      decision.preview.warnings.append(
+        "the cluster doesn't respond, so all keys of the repository are restored, whichever source publishes them"
+      )
+    }
     // Another environment's rejection must not block a rollback.
     let rejections = try await reach.rejections(
       publishedBy: decision.commit, among: reach.others, in: repository, cache: CompileCache())
@@ -153,13 +158,14 @@ package struct RollbackDelivery {
   }
 
   /// Without its own source, the rollback is one of all keys, and only other clusters can say which are theirs.
+  /// One that is unreachable may have any of them.
   private func changesOfOtherSources(in decision: RollbackPlanner.Decision) -> [RollbackPreview
     .Change]
   {
     guard source == nil else { return decision.preview.sharedChanges }
     let filtered: [ReachedSource] = reach.all.filter { !$0.status.scope.only.isAll }
     return (decision.preview.changes ?? []).filter { change in
-      filtered.contains { $0.covers(ConfigPath(key: change.key)) }
+      !reach.gaps.isEmpty || filtered.contains { $0.covers(ConfigPath(key: change.key)) }
     }
   }
 

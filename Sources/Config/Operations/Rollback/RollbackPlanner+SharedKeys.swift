@@ -19,21 +19,30 @@ extension RollbackPlanner {
     return try keysOfOtherSources(from: parent, to: repository.tree(of: commit))
   }
 
-  /// Returns none if the files don't compile. The last commit that does has the values that an error hides.
+  /// The last commit that compiles has the values that an error hides.
   func changesOfOtherSources(from commit: CommitID, to files: SourceTree) throws -> [VisibleChange]
   {
-    guard !cache.only.isAll, case let new = compileValues(files, cache: cache.unfiltered),
-      let result: KeySpace = new.keySpace
-    else { return [] }
-    let old: Compilation = compileValues(try repository.tree(of: commit), cache: cache.unfiltered)
-    let valid: Compilation = try lastValidCompilation(upTo: commit) ?? old
-    var diff = KeySpaceDiff(from: valid.knownKeys ?? .empty, to: result)
+    guard !cache.only.isAll else { return [] }
+    let parent: SourceTree = try repository.tree(of: commit)
+    let valid: SourceTree = try lastValidTree(upTo: commit) ?? parent
+    var (old, new) = (wholeCompilation(of: parent), wholeCompilation(of: files))
+    var before: Compilation = wholeCompilation(of: valid)
+    if new.keySpace == nil {
+      // The error stays, so the change is tried on files that lack it.
+      let changes: [SourceTree.Difference] = files.changes(since: parent)
+      old = wholeCompilation(of: valid.applying(changes.map { ($0.path, $0.old) }))
+      new = wholeCompilation(of: valid.applying(changes.map { ($0.path, $0.new) }))
+      if old.keySpace != nil { before = old }
+    }
+    let result: KeySpace = new.knownKeys ?? .empty
+    var diff = KeySpaceDiff(from: before.knownKeys ?? .empty, to: result)
     let own = Set(KeySpaceDiff(from: old.knownKeys ?? .empty, to: result).changes.map(\.key))
     diff.changes.removeAll {
-      cache.only.contains($0.key) || !own.contains($0.key) && !old.hides($0.key)
+      cache.only.contains($0.key) || new.hides($0.key)
+        || !own.contains($0.key) && !old.hides($0.key)
     }
     return diff.visible(
-      given: (valid.diagnostics, new.diagnostics), declassified: Declassification(in: diff))
+      given: (before.diagnostics, new.diagnostics), declassified: Declassification(in: diff))
   }
 
   /// Extends a revert to the files that only other sources read, as `git revert` does.
@@ -46,31 +55,40 @@ extension RollbackPlanner {
   func extending(
     _ own: Rollback, of goal: Rollback.Goal, plan: (KeyFilter) async throws -> Rollback
   ) async throws -> (rollback: Rollback, kept: [ConfigPath]) {
-    guard !cache.only.isAll, !own.changesNothing, case .revert(let state, let previous) = goal,
-      !state.isAhead, previous?.isAhead != true,
-      try await allConcernSource(after: own.earlier, upTo: state.commit)
-    else { return (own, []) }
+    guard !cache.only.isAll, case .revert(let state, let previous) = goal else { return (own, []) }
+    let isAhead: Bool = state.isAhead || previous?.isAhead == true
+    let undone: (commits: [CommitID], areAll: Bool) =
+      isAhead
+      ? ([state.latestCommit], false)
+      : try await concerningCommits(after: own.earlier, upTo: state.commit)
     func keys(of tree: SourceTree, _ cache: CompileCache) -> KeySpace {
-      compileValues(tree, cache: cache).keySpace ?? .empty
+      compileValues(tree, cache: cache).knownKeys ?? .empty
     }
     // A conflict in another source's file is no reason to fail.
-    if let whole: Rollback = try? await plan(.all), whole.mismatch == nil,
-      (try? whole.checkRecipients()) != nil,
+    if undone.areAll, let whole: Rollback = try? await plan(.all), whole.mismatch == nil,
+      (try? whole.checkRecipients()) != nil, !addsError(whole.files, to: own.files),
       KeySpaceDiff(from: keys(of: own.files, cache), to: keys(of: whole.files, cache)).changes
         .isEmpty
     {
       return (whole, [])
     }
-    let reverted: SourceTree = try repository.tree(of: state.commit)
-    let (bad, result) = (
-      keys(of: reverted, cache.unfiltered), keys(of: own.files, cache.unfiltered)
-    )
-    return (
-      own,
-      try keysOfOtherSources(from: own.earlier, to: reverted).filter {
-        result[$0].hasValue(of: bad[$0])
-      }
-    )
+    let bad: KeySpace = keys(of: try repository.tree(of: state.latestCommit), cache.unfiltered)
+    let result: KeySpace = keys(of: own.files, cache.unfiltered)
+    let changed = Set(try undone.commits.flatMap(keysOfOtherSources(changedBy:)))
+    return (own, changed.filter { result[$0].hasValue(of: bad[$0]) }.sorted())
+  }
+
+  /// Returns a warning if a freeze covers some keys of other sources.
+  func freezeWarnings(for keys: [ConfigPath], at commit: CommitID) throws -> [String] {
+    guard let settings: Settings = readSettings(try repository.tree(of: commit)),
+      let freeze: Freeze = try? clock.freeze(
+        by: settings.freezes.filter { keys.contains(where: $0.under.contains) })
+    else { return [] }
+    return [
+      "keys of other sources are frozen until \(freeze.endText), and the rollback "
+        + (settings.rollbacks == .always ? "passes that freeze: " : "waits there: ")
+        + shortList(of: keys.filter(freeze.under.contains).map(\.text))
+    ]
   }
 
   /// Returns the errors with which other sources would deny the author of a rollback.
@@ -86,23 +104,37 @@ extension RollbackPlanner {
       .filter { $0.key.map(keys.contains) == true }
   }
 
-  private func allConcernSource(after base: CommitID, upTo tip: CommitID) async throws -> Bool {
+  /// Returns the commits of a revision that concern the source, and whether it has no others.
+  private func concerningCommits(after base: CommitID, upTo tip: CommitID) async throws -> (
+    commits: [CommitID], areAll: Bool
+  ) {
     let git = GitConfigSource(repository)
-    let commits: [CommitID] = try await git.firstParents(
+    let all: [CommitID] = try await git.firstParents(
       from: tip, until: base, limit: Self.searchedCommits)
-    guard commits.count > 1 else { return true }
-    let concern = SourceConcern(of: CommitReview(of: git, cache: cache))
-    for commit in commits where try await !concern.includes(commit) { return false }
-    return commits.count < Self.searchedCommits
+    guard all.count > 1 else { return (all, true) }
+    let concern = SourceConcern(of: CommitReview(of: git, cache: cache), assuming: LiveFiles(base))
+    var found: [CommitID] = []
+    for commit in all where try await concern.includes(commit) { found.append(commit) }
+    return (found, found == all && all.count < Self.searchedCommits)
   }
 
-  private func lastValidCompilation(upTo tip: CommitID) throws -> Compilation? {
+  private func addsError(_ files: SourceTree, to other: SourceTree) -> Bool {
+    let known: [Diagnostic] = wholeCompilation(of: other).diagnostics
+    return wholeCompilation(of: files).diagnostics.contains {
+      $0.severity == .error && !known.contains(where: $0.isSameProblem)
+    }
+  }
+
+  private func wholeCompilation(of tree: SourceTree) -> Compilation {
+    compileValues(tree, cache: cache.unfiltered)
+  }
+
+  private func lastValidTree(upTo tip: CommitID) throws -> SourceTree? {
     var next: CommitID? = tip
     for _ in 0..<Self.searchedCommits {
       guard let commit: CommitID = next, try repository.holds(commit) else { break }
-      let compilation: Compilation = compileValues(
-        try repository.tree(of: commit), cache: cache.unfiltered)
-      if compilation.keySpace != nil { return compilation }
+      let tree: SourceTree = try repository.tree(of: commit)
+      if wholeCompilation(of: tree).keySpace != nil { return tree }
       next = try repository.facts(of: commit).parents.first
     }
     return nil

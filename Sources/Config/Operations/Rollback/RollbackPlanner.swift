@@ -54,7 +54,7 @@ package struct RollbackPlanner {
     let inGit: LiveFiles? = live?.committed
     let secrets: SecretHistory = try await secretHistory(for: choice, live: live ?? LiveFiles(tip))
     let (rollback, kept) = try await prepare(
-      goal, onto: tip, after: inGit, wasLive: choice.wasLive,
+      goal, of: choice, onto: tip, after: inGit,
       keeping: request.keepsSecrets ? .all : .ciphertexts(secrets.unchanged))
     if request.isRestore {
       try await note(secrets, in: rollback, after: live, to: &decision.preview)
@@ -64,9 +64,9 @@ package struct RollbackPlanner {
     if rollback.changesNothing {
       // The branch has the rollback already, but other sources may still lack it.
       decision.sharedKeys = try keysOfOtherSources(
-        changedBy: request.isRestore ? tip : choice.commit)
+        changedBy: request.isRestore ? tip : choice.commit
+      ).filter { !kept.contains($0) }
       if case .revert = goal {
-        try await checkHadEffect(choice, reverting: goal)
         decision.change = LiveFiles.Rollback(
           commit: tip, undoing: choice.commit,
           since: choice.wasLive ? rollback.earlier : choice.commit)
@@ -140,10 +140,11 @@ package struct RollbackPlanner {
     decision.preview.note(shared: shared, kept: kept)
     guard !decision.sharedKeys.isEmpty else { return }
     decision.allKeys = compileValues(rollback.files, cache: cache.unfiltered).keySpace
+    decision.preview.warnings += try freezeWarnings(for: decision.sharedKeys, at: rollback.parent)
   }
 
   private func prepare(
-    _ goal: Rollback.Goal, onto tip: CommitID, after live: LiveFiles?, wasLive: Bool,
+    _ goal: Rollback.Goal, of choice: Choice, onto tip: CommitID, after live: LiveFiles?,
     keeping secrets: EarlierFiles.KeptSecrets
   ) async throws -> (rollback: Rollback, kept: [ConfigPath]) {
     let revertsWaiting: Bool = request.revertsWaiting && !request.isRestore
@@ -156,13 +157,16 @@ package struct RollbackPlanner {
     func plan(reaching keys: KeyFilter) async throws -> Rollback {
       try await Rollback(
         goal, onto: tip, droppingAllAfter: revertsWaiting ? live : nil,
-        verifiedOn: wasLive ? live : nil, keeping: secrets, reaching: keys, in: repository,
+        verifiedOn: choice.wasLive ? live : nil, keeping: secrets, reaching: keys, in: repository,
         cache: cache)
     }
     let rollback: Rollback = try await plan(reaching: cache.only)
     if !request.isForced {
       try rollback.checkRecipients()
       try checkOutcome(of: rollback)
+    }
+    if rollback.changesNothing, case .revert = goal {
+      try await checkHadEffect(choice, reverting: goal)
     }
     return try await extending(rollback, of: goal, plan: plan)
   }

@@ -77,7 +77,7 @@ package struct RollbackPreview: Sendable {
     }
     guard !kept.isEmpty else { return }
     warnings.append(
-      "keys of other sources are not rolled back, because later commits depend on them: "
+      "these keys of other sources can't be rolled back with it, and need their own rollback: "
         + shortList(of: kept.map(\.text)))
   }
 

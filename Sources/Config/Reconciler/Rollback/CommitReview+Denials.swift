@@ -16,7 +16,13 @@ extension CommitReview {
     var history = CommitHistory(of: facts, afterPublished: true) { $0 == 1 ? before : nil }
     history.authors = facts.addresses(given: nil)
     history.restoresLiveValues = true
-    return compile(try await source.tree(of: commit), after: history, cache: cache).diagnostics
+    var files: SourceTree = try await source.tree(of: commit)
+    if compileValues(files, cache: cache).keySpace == nil {
+      // An error that the rollback leaves on the branch only postpones the denial.
+      files = before.applying(
+        try await files.changes(since: source.tree(of: parent)).map { ($0.path, $0.new) })
+    }
+    return compile(files, after: history, cache: cache).diagnostics
       .filter { $0.code == .ownerDenied }
   }
 }
