@@ -75,7 +75,7 @@ package struct LiveComparison: Sendable {
     }
     throw OperationError(
       .unknown,
-      (["no source publishes keys under '\(oneLine(prefix))'"]
+      (["no \(gaps.isEmpty ? "" : "reachable ")source publishes keys under '\(oneLine(prefix))'"]
         + gaps.map { "context \($0.context ?? "?") is unreachable: \($0.reason)" }).joined(
           separator: "; "))
   }
@@ -84,7 +84,13 @@ package struct LiveComparison: Sendable {
     var side = Side(path: path, context: session.context)
     var start: [UInt8] = Array(path.inside.utf8)
     var span: ([UInt8]) -> KeySpan = { KeySpan(prefix: $0) }
-    var items = try await session.visibleItems(span(start))
+    var items: [(key: [UInt8], value: [UInt8])]
+    do {
+      items = try await session.visibleItems(span(start))
+    } catch  where session.isDenial(error) {
+      // A refusal would have the exit code of a difference.
+      throw OperationError(.unknown, "can't compare \(path.inside): \(error)")
+    }
     if items.isEmpty {
       start = side.key([])
       span = { KeySpan(key: $0) }

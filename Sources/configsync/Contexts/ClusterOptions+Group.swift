@@ -49,7 +49,8 @@ private struct ConfiguredCluster: ClusterConnection {
   func follow<Value: Sendable>(_ body: @escaping @Sendable (ClusterSession) async throws -> Value)
     async throws -> Value
   {
-    try await options.withClient { try await options.session(of: $0).running(body) }.get()
+    guard !options.isOtherCluster else { return try await read(body) }
+    return try await options.withClient { try await options.session(of: $0).running(body) }.get()
   }
 }
 

@@ -186,7 +186,7 @@ struct ClusterOptions: ParsableArguments {
     try await withClient { client in
       try await withThrowingTaskGroup(of: Result.self) { group in
         group.addTask { try await body(client) }
-        group.addTask { throw try await ClusterOptions.lackOfLeader(client) }
+        group.addTask { throw try await lackOfLeader(client) }
         defer { group.cancelAll() }
         guard let result = try await group.next() else { throw CancellationError() }
         return result
@@ -194,12 +194,13 @@ struct ClusterOptions: ParsableArguments {
     }
   }
 
-  /// Returns once the cluster has no leader for some time.
-  private static func lackOfLeader(_ client: ConfigClient) async throws -> CommandFailure {
+  /// Returns once the cluster has no leader for some time. Another cluster of the group must also keep responding.
+  private func lackOfLeader(_ client: ConfigClient) async throws -> CommandFailure {
     while true {
-      try await Task.sleep(for: patience)
+      try await Task.sleep(for: Self.patience)
       let endpoints = await client.statuses()
       let answers = endpoints.compactMap { try? $0.status.get() }
+      if answers.isEmpty, isOtherCluster { return CommandFailure(.unknown, "no member responds") }
       guard !answers.isEmpty, answers.allSatisfy({ $0.leader == 0 }) else { continue }
       return CommandFailure(
         .unknown,

@@ -5,7 +5,7 @@ package struct DeliveryOutcome: Sendable {
   /// The last line of the command's output.
   package var message: String
   package var isLive: Bool = false
-  /// The revision at which the commit went live; nil if it has not, or was live before.
+  /// The current cluster's revision at which the commit went live; nil if there is none, or if it was live before.
   package var revision: Int64?
   /// Nil unless the command has failed at what it was asked for.
   package var failure: OperationError.Kind?

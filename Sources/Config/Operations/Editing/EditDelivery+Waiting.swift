@@ -29,8 +29,11 @@ extension EditDelivery {
     let location: DeliveryProgress.Location =
       handover.pullRequest.map { .pullRequest(url: $0) } ?? delivery.location(of: remote, at: site)
     guard site.status == nil || !sources.isEmpty else {
+      let isLocal: Bool = reach.group.others.isEmpty || reach.group.isNarrowed
+      let owners: [ReachedSource] = plan.coverage.changed
       return DeliveryOutcome(
-        "not confirmed: no source \(reach.group.others.isEmpty || reach.group.isNarrowed ? "in this cluster" : "that can be reached") is known to publish these keys"
+        "not confirmed: no source \(isLocal ? "in this cluster" : "that can be reached") is known to publish these keys"
+          + (owners.isEmpty ? "" : "; they are those of " + owners.names)
           + (handover.pullRequest.map { ". To publish them, merge " + $0 } ?? ""),
         failure: .unknown)
     }
@@ -39,7 +42,8 @@ extension EditDelivery {
       let heads: [CommitWait.Result] = sources.map {
         CommitWait.Result(source: $0, fate: .live(revision: $0.status.head?.revision ?? 0))
       }
-      if try await readKeys(of: plan, after: heads) == .live {
+      // If a cluster fails to respond, the wait reports that.
+      if (try? await readKeys(of: plan, after: heads)) == .live {
         return outcome(of: plan, given: .live, after: heads)
       }
     }
@@ -119,7 +123,15 @@ extension EditDelivery {
         "not confirmed: no reachable cluster publishes \(shortList(of: unknown.map(\.text)))"
           + (applied.isEmpty ? "" : ". The other keys are live" + remark), failure: .unknown)
     }
-    return DeliveryOutcome(live: summary + remark, revision: revision)
+    // The current cluster may publish the same keys.
+    guard !site.isClusterSilent else {
+      return DeliveryOutcome(
+        "not confirmed: the current cluster doesn't respond. The change is live elsewhere" + remark,
+        failure: .unknown)
+    }
+    return DeliveryOutcome(
+      live: summary + remark,
+      revision: named.first?.source.isInCurrentCluster == true ? revision : nil)
   }
 
   /// Compares the named keys with the stores, and returns the worst result among the sources.

@@ -50,15 +50,16 @@ package struct ChangeCoverage: Sendable {
 
   /// Returns the changed keys that are left uncovered because the sources of some results have stopped responding.
   func keys(onlyIn lost: [CommitWait.Result]) -> [ConfigPath] {
-    let labels: [String] = lost.map(\.source.label)
+    let ids: [ReachedSource.Identity] = lost.map(\.source.id)
     return keys.filter { key in lost.contains { $0.source.covers(key) } }
-      .uncovered(by: awaited.filter { !labels.contains($0.label) })
+      .uncovered(by: awaited.filter { !ids.contains($0.id) })
   }
 
   /// Returns the end of a message that names the sources of a wait; empty if there could be no others.
   func remark(naming sources: [ReachedSource]) -> String {
-    guard !sources.isEmpty, reach.all.count > 1 || !uncovered.isEmpty else { return "" }
-    return " (\(sources.count == 1 ? "source" : "sources") \(shortList(of: sources.map(\.label))))"
+    guard !sources.isEmpty, reach.all.count > 1 || !reach.hasChosenSource || !uncovered.isEmpty
+    else { return "" }
+    return " (\(sources.names))"
   }
 
   /// Returns the command that waits for the same sources.

@@ -1,3 +1,4 @@
+import Checkout
 package import Reconciler
 package import Records
 
@@ -27,6 +28,8 @@ extension ClusterConnection {
 
 /// An open connection. The defaults are those of a caller that can only read records.
 package struct ClusterSession: ClusterConnection {
+  private static let limitation = OperationError(.unknown, "this connection can only read records")
+
   package var context: String?
   package let records: RecordReader
   package var store: (any ConfigTarget)?
@@ -34,9 +37,11 @@ package struct ClusterSession: ClusterConnection {
   package var items: (@Sendable ([UInt8], Int64) async throws -> [StoredItem])?
   /// Returns the items of a range, with a placeholder for each encrypted value.
   package var visibleItems: @Sendable (KeySpan) async throws -> [(key: [UInt8], value: [UInt8])] = {
-    _ in []
+    _ in throw ClusterSession.limitation
   }
-  package var latestRevision: @Sendable () async throws -> Int64 = { 0 }
+  package var latestRevision: @Sendable () async throws -> Int64 = {
+    throw ClusterSession.limitation
+  }
   /// Asks a source's reconciler to poll now. Returns nil if it doesn't respond, or if the user may not ask.
   package var sync: @Sendable (_ source: String) async -> SyncRecord.Result? = { _ in nil }
   /// See `SourceStatus.lastPoll`.

@@ -93,14 +93,21 @@ package struct ReachedSources: Sendable {
   ) async throws -> (found: [Rejection], warnings: [String]) {
     var found: [Rejection] = []
     var warnings: [String] = []
-    for source in sources ?? all where source.status.isContained(in: commit, of: repository) {
+    for source in sources ?? all where source.status.head != nil {
+      let unchecked: String = "the rejections of source \(source.label) were not checked: "
+      guard source.status.isContained(in: commit, of: repository) else {
+        if source.id != chosen?.id {
+          warnings.append(unchecked + "its live commit is not in this clone's branch")
+        }
+        continue
+      }
       do {
         let rejected: CommitFacts? = try await source.review(in: repository, cache: cache) {
           try await $0.rejectedCommit(publishedBy: $0.source.resolve(commit.text))
         }
         if let rejected { found.append(Rejection(commit: rejected, source: source)) }
-      } catch  where source.label != chosen?.label {
-        warnings.append("the rejections of source \(source.label) were not checked: \(error)")
+      } catch  where source.id != chosen?.id {
+        warnings.append(unchecked + "\(error)")
       }
     }
     return (found, warnings)

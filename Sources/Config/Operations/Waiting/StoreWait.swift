@@ -158,11 +158,16 @@ package final class StoreWait: Sendable {
     case .queued: return "\(shortName) is queued behind the rollout of an earlier commit"
     case .rolloutFailed(let rollout): return "\(shortName) is not live: \(rollout.description())"
     case .refused:
-      let finding: String? = sources.flatMap(\.openRefusals).first {
+      let refusal: RefusedCommit? = sources.flatMap(\.openRefusals).first {
         isOwn($0.record.facts.commit)
-      }?.firstFinding
+      }
+      let finding: String? = refusal?.firstFinding
       return "the commit \(shortName) was refused: " + (finding.map { oneLine($0) + "; " } ?? "")
         + "'configsync show \(shortName)' has the details"
+        + (refusal?.record.isUnrelated == true
+          ? ". The commit doesn't concern the source that refused it: "
+            + SourceStatus.narrowingAdvice
+          : "")
     case .withdrawn: return "the commit \(shortName) was undone by an emergency rollback"
     case .removed: return "the commit \(shortName) was removed when the branch was rewritten"
     case .stopped(let reason):
