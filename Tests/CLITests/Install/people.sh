@@ -57,6 +57,24 @@ eventually configsync sync
 as_cara() { CONFIGSYNC_CONTEXTS_FILE=$dir/users/cara/contexts.yaml configsync "$@"; }
 prints_exactly canary-secret as_cara get /acme/api/password
 says 1 'access.yaml' as_cara sync
+
+# Her own file keeps its other contexts, and doesn't depend on the directory that she was sent.
+own() { CONFIGSYNC_CONTEXTS_FILE=$work/cara/contexts.yaml configsync "$@"; }
+cp -r "$dir/users/cara" "$work/download"
+says 0 '' own context add home --endpoints http://127.0.0.1:1
+says 0 prod own context import "$work/download"
+says 0 prod own context import "$work/download"
+rm -r "$work/download"
+prints_exactly canary-secret own get /acme/api/password --context prod
+same "$(own context list -o json | jq -c '[.contexts[].name]')" '["home","prod"]'
+prints_nothing find "$work/cara/credentials" -name '*.key' -perm /077
+
+# A certificate in its last days is announced to its holder and to the administrator.
+cp "$dir/users/cara/cara.pem" "$work/cara.pem"
+"${0%/*}/../backdate.sh" "$dir/users/cara/cara" "$dir/ca" 3
+says 0 'your certificate' as_cara get /acme/api/size
+says 1 'the certificate users/cara/cara.pem expires' configsync check
+cp "$work/cara.pem" "$dir/users/cara/cara.pem"
 says 0 'added user' configsync auth user add bob --new-password old-phrase
 for user in gone renewed; do says 0 'added user' configsync auth user add $user --new-password old-phrase; done
 says 0 saved configsync snapshot save "$work/backup"

@@ -1,0 +1,115 @@
+import Checkout
+import Compiler
+import GitSource
+import Operations
+import Reconciler
+import RecordModel
+import Records
+import Testing
+
+@testable import Console
+
+/// The commands that write a commit, without their flags and output.
+extension Deployment {
+  enum Command: CaseIterable, Sendable {
+    case set
+    case unset
+    case seal
+    case rollback
+    /// An edit in the console, up to its preview.
+    case console
+
+    /// The value that the command gives a key.
+    var value: String? {
+      switch self {
+      case .set, .console: "new"
+      case .unset: nil
+      case .seal: Plaintext.redacted
+      case .rollback: "old"
+      }
+    }
+  }
+
+  /// A key of production, and the file that defines it.
+  struct Target {
+    static let shared = Target(key: "/production/api/a", file: "base/api")
+    static let own = Target(key: "/production/db/a", file: "production/db")
+
+    let key: String
+    let file: String
+  }
+
+  /// Returns a function that runs a command. For a rollback, the commit to undo goes live at once.
+  ///
+  /// The function returns nil for the console, which waits for nothing.
+  func prepare(_ command: Command, on target: Target, isNarrowed: Bool = false) async throws
+    -> () async throws -> DeliveryOutcome?
+  {
+    let value: KeyRequest.Value
+    switch command {
+    case .rollback:
+      let commit: CommitID = try await ship([target.file], "harmful")
+      return { try await self.rollBack(.init(.undo(.name(commit.text))), isNarrowed: isNarrowed) }
+    case .set, .console: value = .text("new")
+    case .unset: value = .unset
+    case .seal: value = .secret
+    }
+    var request = KeyRequest(assignments: [KeyRequest.Assignment(key: target.key, value: value)])
+    request.scope = target.file == Target.shared.file ? .shared : .document
+    request.allowsDeletion = true
+    return { [request] in
+      guard command == .console else { return try await self.edit(request, isNarrowed: isNarrowed) }
+      try await self.preview(request)
+      return nil
+    }
+  }
+
+  func rollBack(_ request: RollbackRequest, isNarrowed: Bool = false) async throws
+    -> DeliveryOutcome
+  {
+    let delivery: Delivery = delivery(of: .rollback, isNarrowed: isNarrowed)
+    let rollback = try await RollbackDelivery(
+      request, for: RollbackDelivery.resolve(through: delivery) { _ in request }, through: delivery)
+    var decision: RollbackPlanner.Decision = try await rollback.plan { _ in "rollback" }
+    for warning in decision.preview.warnings { note(warning) }
+    let handover: Handover = try await rollback.publish(&decision) { _ in "rollback" }
+    return try await rollback.outcome(of: decision, after: handover)
+  }
+
+  /// - Parameter interruption: runs between the plan and the push.
+  func edit(
+    _ request: KeyRequest, isNarrowed: Bool = false, interruption: () async throws -> Void = {}
+  ) async throws -> DeliveryOutcome {
+    let edit = try await EditDelivery(
+      request, message: EditMessage(), sealer: Self.seal,
+      through: delivery(of: .change, isNarrowed: isNarrowed))
+    var plan: EditDelivery.Plan = try await edit.plan()
+    for warning in plan.warnings { note(warning) }
+    try await interruption()
+    let handover: Handover = try await edit.publish(&plan)
+    return try await edit.outcome(of: plan, after: handover)
+  }
+
+  private func preview(_ request: KeyRequest) async throws {
+    let source: StoredSource = try await production.source(sourceName(of: "production"))
+    let repository = try GitRepository(origin)
+    let order = try Proposal.Order(
+      wish: .edit(request, EditMessage()), author: "ada", live: #require(source.status.liveFiles),
+      tip: remoteTip(), only: source.status.scope.only)
+    let proposal: Proposal = try await Proposal(
+      order, requiringSignatures: false, of: source, in: repository,
+      CompileCache().publishing(only: order.only)
+    ).checkingRejections(around: source, in: repository, CompileCache())
+    #expect(proposal.changed.map(\.text).contains(request.assignments[0].key))
+    for warning in proposal.warnings { note(warning) }
+  }
+
+  private static func seal(file: EditableFile, path: [String], _: SourceTree, _: SecretType?)
+    -> SealedValue
+  {
+    SealedValue(
+      .string, file.binding(.value, at: path),
+      [.init(keyID: 1, wrappedKey: Array(repeating: 0, count: 80))]
+    ) { _ in Array(repeating: 0, count: 48) }
+  }
+}
