@@ -1,5 +1,6 @@
 import Foundation
 import GitSource
+import Logging
 import RecordModel
 import Records
 import Testing
@@ -34,12 +35,34 @@ struct EventDestinationTests {
   }
 
   @Test(arguments: [
-    (["/prod/pay/retries"], true), (["/prod/pay"], true), (["/prod"], true), ([], true),
+    (["/prod/pay/retries"], true), (["/prod/pay"], true), (["/prod"], true), ([], false),
     (["/prod/payroll/day"], false), (["/prod/web/size", "/test/pay/retries"], true),
   ])
   func prefixesMatchWholeSegments(keys: [String], isSent: Bool) throws {
     let filter: EventFilter = try filter("forge: generic, prefixes: [/*/pay]")
     #expect((filter.select(event(keys: keys)) != nil) == isSent)
+  }
+
+  @Test(
+    arguments: [
+      ("forge: generic", false), ("forge: generic, secretFile: /t", true),
+      ("forge: grafana, tokenFile: /t", false),
+    ], [SourceEvent.Kind.applied, .refused])
+  func onlySignedWebhooksGetUnrelatedCommits(
+    destination: (fields: String, isSent: Bool), kind: SourceEvent.Kind
+  ) throws {
+    let entry: String = "url: 'https://x', events: [applied, refused], " + destination.fields
+    let queue = AnnouncementQueue(
+      try #require(read(entry).file?.statuses.first),
+      logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }, now: { 0 },
+      sender: { _, _ throws(CancellationError) in throw CancellationError() })
+    let announcer = Announcer(source: "a", queues: [queue], pages: nil) { 0 }
+    var unrelated: SourceEvent = event(kind)
+    unrelated.isUnrelated = true
+    announcer.announce(unrelated)
+    #expect(queue.count == (destination.isSent ? 1 : 0))
+    announcer.announce(event(kind, keys: ["/a"]))
+    #expect(queue.count == (destination.isSent ? 2 : 1))
   }
 
   @Test func aRolloutAndItsRefusalGoToTheTeamsWhosePrefixesAreStaged() throws {

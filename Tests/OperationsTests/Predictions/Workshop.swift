@@ -30,6 +30,8 @@ final class Workshop {
   let clock = ReconcilerClock(now: { 2_000_000_000 }, offset: { _, _ in 0 })
   /// True during the window "0 4 * * *".
   var isFrozen: Bool = false
+  /// The reconciler's `secrets.repository`.
+  var secretRepository: String?
   private let scratch: TemporaryFolder
   private let scope: SourceScope
   private let cache: CompileCache
@@ -94,10 +96,12 @@ final class Workshop {
     options.scope = scope
     options.isRepeated = true
     let now: Int64 = clock.now() + (isFrozen ? 3600 : 0)
+    var secrets: SecretAccess = Self.secrets
+    secrets.repository = secretRepository
     return try await SourceReconciler(
       source: GitConfigSource(repository(), branch: "main"), target: store,
       clock: ReconcilerClock(now: { now }, offset: { _, _ in 0 }), cache: cache,
-      secrets: Self.secrets
+      secrets: secrets
     ).run(options)
   }
 
@@ -117,13 +121,7 @@ final class Workshop {
 
   /// Fails the running rollout, if there is one.
   func failRollout() async throws {
-    guard let stored = try await StoredRollout.read(of: Self.name, from: store),
-      stored.record.phase != .failed
-    else { return }
-    let failure = RolloutRecord.Failure(commit: stored.record.commits[0].commit, signal: .rejected)
-    try #require(
-      store.commit(stored.failing(failure, reason: "bad", time: "2033-01-01T00:00:00Z")) != .fenced)
-    try await reconcile()
+    if try await store.failRollout(of: Self.name) { try await reconcile() }
   }
 
   /// Commits one value, which an operator rejects before the reconciler sees it.
@@ -141,7 +139,9 @@ final class Workshop {
   // MARK: - Predictors
 
   /// Returns the reconciler's status for the branch `topic`.
-  func status(titled title: String? = nil, onGitHub: Bool = false) async throws -> String {
+  func status(titled title: String? = nil, onGitHub: Bool = false, keyIDs: Set<UInt64>? = nil)
+    async throws -> String
+  {
     let clone = try BranchClone(of: git.path, with: nil, in: scratch.path + "/clone")
     let tip: CommitID = try await clone.fetch(following: "main").tip
     let status: CommitStatus = try await MergeCheck(
@@ -149,7 +149,8 @@ final class Workshop {
       cache: cache,
       isGitHub: onGitHub, clock: clock
     ).status(
-      of: clone.repository.resolve("topic"), titled: title, into: tip, given: source().facts())
+      of: clone.repository.resolve("topic"), titled: title, into: tip, given: source().facts()
+    ) { keyIDs }
     return "\(status.state): \(status.description)"
   }
 

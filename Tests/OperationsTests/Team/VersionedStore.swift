@@ -1,7 +1,9 @@
-import Reconciler
 import RecordModel
 import Records
 import Synchronization
+import Testing
+
+@testable import Reconciler
 
 /// A store in memory that keeps every revision.
 final class VersionedStore: ConfigTarget {
@@ -55,6 +57,18 @@ final class VersionedStore: ConfigTarget {
             (Array(ReservedKeys.decision(of: source).utf8), try ReservedKeys.encode(decision))
           ], deletes: []))
     }
+  }
+
+  /// Fails a source's running rollout, and returns false if there is none.
+  @discardableResult
+  func failRollout(of source: String) async throws -> Bool {
+    guard let stored = try await StoredRollout.read(of: source, from: self),
+      stored.record.phase != .failed
+    else { return false }
+    let failure = RolloutRecord.Failure(commit: stored.record.commits[0].commit, signal: .rejected)
+    try #require(
+      commit(stored.failing(failure, reason: "bad", time: "2033-01-01T00:00:00Z")) != .fenced)
+    return true
   }
 
   func items(under prefix: [UInt8], at revision: Int64) -> [StoredItem] {
