@@ -60,7 +60,11 @@ package struct SourceConcern: Sendable {
     guard countsRejections, let live: CommitID = liveCommit,
       try await !source.isAncestor(commit, of: live)
     else { return false }
-    return try await review.rejectedCommit(publishedBy: commit) != nil
+    // A commit that is refused or held publishes nothing.
+    guard try await review.rejectedCommit(publishedBy: commit) != nil,
+      let files: LiveFiles = review.facts?.live
+    else { return false }
+    return try await review.predict(commit, on: files).compilation.keySpace != nil
   }
 
   private func changesKeysOrRules(from base: CommitID, to commit: CommitID) async throws -> Bool {
