@@ -45,6 +45,48 @@ struct AccessBindingTests {
     #expect(try edited.binding(Self.user, to: "api").bytes == edited.bytes)
   }
 
+  @Test(arguments: ["", "bindings: []\n", "bindings:\n  - {role: web, identities: [bob]}\n"])
+  func eachIdentityHasItsOwnLineInSortedOrder(bindings: String) throws {
+    var file = try EditableFile(
+      "access.yaml", bytes: Array((Self.roles + bindings).utf8), settings: Settings())
+    for name in ["mia", "zoe", "ada"] { file = try file.binding(name, to: "api") }
+    let text = String(decoding: file.bytes, as: UTF8.self)
+    #expect(
+      text.hasSuffix("  - role: api\n    identities:\n      - ada\n      - mia\n      - zoe\n"),
+      "\(text)")
+  }
+
+  @Test(arguments: [
+    (
+      "as: service",
+      "{prefix: /a/b/, access: read}, {prefix: /.configsync/consumers/a/b/, access: write}"
+    ),
+    (
+      "as: team, source: prod",
+      """
+      {prefix: /a/b/, access: read, secrets: false}, {prefix: /.configsync/sources/, access: read}, \
+      {prefix: /.configsync/sources/prod/ring, access: readwrite}, \
+      {prefix: /.configsync/consumers/a/b/, access: read}, \
+      {prefix: /.configsync/consumers/a/@relays/, access: read}, \
+      {prefix: /.configsync/consumers/@relays/, access: read}
+      """
+    ),
+  ])
+  func aPurposeStandsForOrdinaryGrants(fields: String, grants: String) throws {
+    let expected: AccessPolicy = try #require(policy(of: Self.roles + "  x: [\(grants)]\n"))
+    #expect(policy(of: Self.roles + "  x: [{prefix: /a/b/, \(fields)}]\n") == expected)
+  }
+
+  @Test(arguments: [
+    "prefix: /a/, as: admin", "prefix: /a, as: team", "as: team", "prefix: a/, as: service",
+    "prefix: /.configsync/, as: service", "prefix: /a/, as: team, access: readwrite",
+    "prefix: /a/, as: team, secrets: true", "prefix: /a/, as: service, source: prod",
+    "prefix: /a/, as: team, source: a/b", "prefix: /a/, access: read, source: prod",
+  ])
+  func aPurposeWithAMistakeIsRefused(fields: String) {
+    #expect(policy(of: Self.roles + "  x: [{\(fields)}]\n") == nil)
+  }
+
   @Test(arguments: [
     ("acme/ring", true), ("staging/ring", true), ("acme/ring/", false), ("acme/", false),
     ("acme/suspension", false), ("acme/rejected/ring", false), ("ring", false),

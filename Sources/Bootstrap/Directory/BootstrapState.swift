@@ -127,8 +127,7 @@ struct BootstrapState: Codable, Hashable, Sendable {
     roles.admin = (["admin", "backup"] + (reconcilerIsRoot ? ["reconciler"] : [])).map(user)
     roles.reconciler = [user(named: "reconciler")]
     if relays != nil {
-      roles.relay = [user(named: "relay")]
-      roles.consumer = Set((relayPrefixes ?? []) + [prefix]).sorted().map {
+      roles.relay = Set((relayPrefixes ?? []) + [prefix]).sorted().map {
         user(named: "relay") + "=" + $0
       }
     }

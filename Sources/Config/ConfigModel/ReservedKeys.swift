@@ -24,6 +24,14 @@ public enum ReservedKeys {
     prefix + "consumers" + (followed.utf8.first == UInt8(ascii: "/") ? "" : "/") + followed
   }
 
+  /// The folder of relays' lists and registrations, so that one grant covers both and no consumer's record.
+  package static let relayFolder: String = "@relays/"
+
+  /// Returns the folder of the relays whose first prefix is `followed`.
+  package static func relays(of followed: String) -> String {
+    consumers(of: followed) + relayFolder
+  }
+
   /// Returns true for the key of a record, a type mark or a candidate, which is not configuration.
   package static func contains(_ key: [UInt8]) -> Bool {
     key.starts(with: prefix.utf8) || key.starts(with: TypeMark.prefix.utf8)

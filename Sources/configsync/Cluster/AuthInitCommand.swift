@@ -1,4 +1,5 @@
 import ArgumentParser
+import ConfigModel
 import ConfigSyncClient
 
 extension AuthCommand {
@@ -15,8 +16,11 @@ extension AuthCommand {
 
         reconciler  writes the source's keys and records
         operator    reads all keys, but no other source's encrypted secrets; controls the source
+        emergency   rolls back without Git: writes the source's keys and audit trail
         reader      reads the keys under one prefix
         consumer    a reader that also reports its revision to 'status' and 'wait'
+
+        A USER of the form group:NAME is a group in OIDC tokens, such as group:oidc:sre.
 
         Example:
           configsync auth init --source acme --prefix /acme/ \\
@@ -30,7 +34,8 @@ extension AuthCommand {
         "A user with full access, required the first time. Repeatable, as are the following flags.")
     var admin: [String] = []
     @Option(help: "The user that runs 'configsync run' or 'apply'.") var reconciler: [String] = []
-    @Option(help: "A user for an on-call operator.") var `operator`: [String] = []
+    @Option(help: "A user with the operator role.") var `operator`: [String] = []
+    @Option(help: "A user with the operator role and the emergency role.") var onCall: [String] = []
     @Option(
       help: "An operator who sees secrets as '(sealed)'. Requires a master key on the cluster.")
     var operatorWithoutSecrets: [String] = []
@@ -38,23 +43,26 @@ extension AuthCommand {
     var reader: [String] = []
     @Option(help: "USER=PREFIX: a reader that uses the Swift library, 'exec', 'render' or 'flags'.")
     var consumer: [String] = []
+    @Option(help: "USER=PREFIX: a relay's user and a prefix that it replicates.")
+    var relay: [String] = []
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
     func validate() throws {
-      for user in operatorWithoutSecrets where (admin + reconciler + `operator`).contains(user) {
+      for user in operatorWithoutSecrets
+      where (admin + reconciler + `operator` + onCall).contains(user) {
         throw ValidationError(
           "'\(user)' is also given a role that reads secrets, so --operator-without-secrets has no effect"
         )
       }
       guard prefix.hasSuffix("/") else { throw ValidationError("--prefix must end with '/'") }
-      for text in reader + consumer where !text.contains("=/") || !text.hasSuffix("/") {
-        throw ValidationError(
-          """
-          --\(reader.contains(text) ? "reader" : "consumer") must have the form USER=/PREFIX/, not \
-          '\(text)'
-          """
-        )
+      for (flag, texts) in [("reader", reader), ("consumer", consumer), ("relay", relay)] {
+        for text in texts where !text.contains("=/") || !text.hasSuffix("/") {
+          throw ValidationError("--\(flag) must have the form USER=/PREFIX/, not '\(text)'")
+        }
+      }
+      guard !(admin + `operator` + operatorWithoutSecrets + onCall).contains(Self.groupMark) else {
+        throw ValidationError("'\(Self.groupMark)' must be followed by the name of a group")
       }
     }
 
@@ -84,13 +92,23 @@ extension AuthCommand {
 
     private func roles() -> SourceRoles {
       var roles: SourceRoles = SourceRoles(source: source, prefix: prefix)
-      roles.admin = admin
-      roles.reconciler = reconciler
-      roles.operator = `operator`
-      roles.operatorWithoutSecrets = operatorWithoutSecrets
-      roles.reader = reader
-      roles.consumer = consumer
+      roles.admin = admin.map(Self.user)
+      roles.reconciler = reconciler.map(Self.user)
+      roles.operator = `operator`.map(Self.user)
+      roles.operatorWithoutSecrets = operatorWithoutSecrets.map(Self.user)
+      roles.onCall = onCall.map(Self.user)
+      roles.reader = reader.map(Self.user)
+      roles.consumer = consumer.map(Self.user)
+      roles.relay = relay.map(Self.user)
       return roles
+    }
+
+    private static let groupMark: String = "group:"
+
+    /// Returns an argument with the user that holds a group's roles in place of the group.
+    private static func user(in argument: String) -> String {
+      argument.hasPrefix(groupMark)
+        ? AccessNames.group + argument.dropFirst(groupMark.count) : argument
     }
   }
 }

@@ -257,7 +257,7 @@ struct WaitCommand: AsyncParsableCommand {
       + doubts.notes.map { "not checked: " + $0 } + doubts.visitors.map { "not counted: " + $0 }
     if rosters.contains(where: \.isSampled), !reports.includesSharedRelays {
       notes.append(
-        "shared relays were not checked, so consumers behind a failed one may not be counted. Let this user read \(ReservedKeys.consumers())RELAY_PREFIX/\(RelayRecord.directory)"
+        "shared relays were not checked, so consumers behind a failed one may not be counted. Let this user read \(ReservedKeys.relays(of: "/RELAY_PREFIX/")), as 'as: team' in access.yaml does"
       )
     }
     for text in notes where progress.notes.withLock({ $0.insert(text).inserted }) {

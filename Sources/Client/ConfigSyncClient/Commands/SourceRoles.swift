@@ -17,11 +17,13 @@ package struct SourceRoles: Sendable {
   package var reconciler: [String] = []
   package var `operator`: [String] = []
   package var operatorWithoutSecrets: [String] = []
+  /// Operators who may also roll back without Git.
+  package var onCall: [String] = []
   /// Entries of the form USER=PREFIX.
   package var reader: [String] = []
   /// Entries of the form USER=PREFIX.
   package var consumer: [String] = []
-  /// The users of relays, which must also be consumers of their prefixes.
+  /// Entries of the form USER=PREFIX. A relay is also a consumer of its prefixes.
   package var relay: [String] = []
 
   /// - Parameter prefix: the prefix of the source's keys, ending in `/`.
@@ -113,6 +115,17 @@ package struct SourceRoles: Sendable {
     ClientPermission(.readWrite, .key(Array(key.utf8)))
   }
 
+  private func permissions(of purpose: RolePurpose, on prefix: String) -> [ClientPermission] {
+    purpose.grants(on: prefix, source: source).flatMap { grant -> [ClientPermission] in
+      let text: String = grant.prefix.description
+      return switch grant.access {
+      case .read: ReservedKeys.contains(grant.prefix.bytes) ? [all(.read, text)] : readable(text)
+      case .write: [all(.write, text)]
+      case .readwrite: [grant.prefix.isFolder ? all(.readWrite, text) : one(text)]
+      }
+    }
+  }
+
   private var maskedReads: [ClientPermission] {
     [
       AccessNames.secretless + "/", TypeMark.key(for: "/"), ReservedKeys.prefix,
@@ -120,20 +133,25 @@ package struct SourceRoles: Sendable {
     ].map { all(.read, $0) }
   }
 
-  private var reconcilerPermissions: [ClientPermission] {
+  /// An emergency rollback writes the source's keys and records, as its reconciler does.
+  private var emergencyPermissions: [ClientPermission] {
     [
       all(.readWrite, prefix), all(.readWrite, ReservedKeys.source(source)),
-      all(.read, ReservedKeys.sources), all(.read, ReservedKeys.removals),
-      all(.readWrite, TypeMark.key(for: prefix)),
-      all(.readWrite, CandidateKeys.prefix + prefix),
-      all(.readWrite, ReservedKeys.consumers(of: prefix)),
+      all(.readWrite, TypeMark.key(for: prefix)), all(.readWrite, CandidateKeys.prefix + prefix),
     ] + (prefix == "/" ? [] : [one(String(prefix.dropLast()))])
+  }
+
+  private var reconcilerPermissions: [ClientPermission] {
+    emergencyPermissions + [
+      all(.read, ReservedKeys.sources), all(.read, ReservedKeys.removals),
+      all(.readWrite, ReservedKeys.consumers(of: prefix)),
+    ]
   }
 
   /// Operators can't write candidates, or they could give canaries values that no commit has.
   /// A selection has no values, and deleting it returns the canaries to the live keys.
   private var selections: [ClientPermission] {
-    byPrefix(consumer).map(\.0).filter { $0.hasPrefix(prefix) }.map {
+    byPrefix(consumer + relay).map(\.0).filter { $0.hasPrefix(prefix) }.map {
       ClientPermission(.write, .key(CandidateKeys.selection(for: $0)))
     }
   }
@@ -158,10 +176,9 @@ package struct SourceRoles: Sendable {
       Grant(
         role: "operator-\(source)",
         permissions: (masksSecrets && prefix != "/"
-          ? readable(prefix) + maskedReads : readable("/")) + controls, users: `operator`),
+          ? readable(prefix) + maskedReads : readable("/")) + controls, users: `operator` + onCall),
     ]
     if !operatorWithoutSecrets.isEmpty {
-
       grants.append(
         Grant(
           role: secretlessRole, permissions: maskedReads + controls, users: operatorWithoutSecrets))
@@ -170,15 +187,22 @@ package struct SourceRoles: Sendable {
       grants.append(
         Grant(role: "reader-\(prefix)", permissions: readable(prefix), users: users))
     }
-    for (prefix, users) in byPrefix(consumer) {
-      let permissions = readable(prefix) + [all(.write, ReservedKeys.consumers(of: prefix))]
-      grants.append(Grant(role: "consumer-\(prefix)", permissions: permissions, users: users))
+    for (prefix, users) in byPrefix(consumer + relay) {
+      grants.append(
+        Grant(
+          role: "consumer-\(prefix)", permissions: permissions(of: .service, on: prefix),
+          users: users))
+    }
+    if !onCall.isEmpty {
+      grants.append(
+        Grant(role: "emergency-\(source)", permissions: emergencyPermissions, users: onCall))
     }
     if !relay.isEmpty {
       // The records of sources tell a relay which commit it serves.
       grants.append(
         Grant(
-          role: "configsync-relay", permissions: [all(.read, ReservedKeys.sources)], users: relay))
+          role: "configsync-relay", permissions: [all(.read, ReservedKeys.sources)],
+          users: Set(byPrefix(relay).flatMap(\.users)).sorted()))
     }
     return grants
   }

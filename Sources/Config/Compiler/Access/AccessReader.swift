@@ -14,9 +14,9 @@ struct AccessReader {
   /// Names of roles and identities, longer than any certificate's URI has reason to be.
   private static let nameBytes = 1024
 
-  private let settings: Settings
+  let settings: Settings
   private var policy = AccessPolicy()
-  private var places = AccessPlaces()
+  var places = AccessPlaces()
   private var diagnostics: [Diagnostic] = []
   /// Grants and memberships so far.
   private var count = 0
@@ -43,11 +43,11 @@ struct AccessReader {
 
   private init(settings: Settings) { self.settings = settings }
 
-  private mutating func invalid(_ span: SourceSpan, _ message: String, hint: String? = nil) {
+  mutating func invalid(_ span: SourceSpan, _ message: String, hint: String? = nil) {
     diagnostics.append(Diagnostic(.configInvalid, at: span, message, hint: hint))
   }
 
-  private mutating func unknown(_ member: ConfigValue.Member, among known: [String]) {
+  mutating func unknown(_ member: ConfigValue.Member, among known: [String]) {
     diagnostics.append(
       Diagnostic(
         .configUnknownKey, at: member.keySpan, "unknown key '\(member.key)'",
@@ -136,14 +136,19 @@ struct AccessReader {
     }
     var grants: [ExactText: AccessPolicy.Right] = [:]
     for item in items {
-      guard let whole = grant(item) else { continue }
-      for grant in readsSecrets(item) ? [whole] : AccessReader.withoutSecrets(whole) {
+      for grant in expand(item) {
         grants[grant.prefix] = grants[grant.prefix]?.joined(with: grant.access) ?? grant.access
       }
     }
     policy.roles[role.key] = grants.sorted { $0.key < $1.key }
       .map { AccessPolicy.Grant(prefix: $0.key, access: $0.value) }
     count += items.count
+  }
+
+  private mutating func expand(_ item: ConfigValue) -> [AccessPolicy.Grant] {
+    if let purpose: ConfigValue = item["as"] { return grants(of: item, as: purpose) }
+    guard let whole: AccessPolicy.Grant = grant(item) else { return [] }
+    return readsSecrets(item) ? [whole] : AccessReader.withoutSecrets(whole)
   }
 
   private mutating func readsSecrets(_ grant: ConfigValue) -> Bool {
@@ -166,14 +171,14 @@ struct AccessReader {
 
   private mutating func grant(_ value: ConfigValue) -> AccessPolicy.Grant? {
     guard case .map(let members) = value.content else {
-      invalid(value.span, "a grant must be a map with 'prefix' and 'access'")
+      invalid(value.span, "a grant must be a map with 'prefix', and 'access' or 'as'")
       return nil
     }
     for member in members where !["prefix", "access", "secrets"].contains(member.key) {
-      unknown(member, among: ["access", "prefix", "secrets"])
+      unknown(member, among: ["access", "as", "prefix", "secrets"])
     }
     guard let prefix = value["prefix"], let access = value["access"] else {
-      invalid(value.span, "a grant requires 'prefix' and 'access'")
+      invalid(value.span, "a grant requires 'prefix', and 'access' or 'as'")
       return nil
     }
     guard case .string(let word) = access.content, let right = AccessPolicy.Right(rawValue: word)
@@ -193,7 +198,7 @@ struct AccessReader {
 
   /// Reports a prefix that this source may not give access to: keys of other sources, and writing
   /// configsync's own records.
-  private mutating func checkPrefix(
+  mutating func checkPrefix(
     _ text: String, _ right: AccessPolicy.Right, at span: SourceSpan
   ) -> Bool {
     guard text.utf8.first == UInt8(ascii: "/") else {

@@ -19,7 +19,11 @@ extension ConfigurationSchema {
             "type": "array", "minItems": 1,
             "items": {
               "type": "object",
-              "required": ["prefix", "access"],
+              "required": ["prefix"],
+              "oneOf": [
+                {"required": ["access"], "not": {"anyOf": [{"required": ["as"]}, {"required": ["source"]}]}},
+                {"required": ["as"], "not": {"anyOf": [{"required": ["access"]}, {"required": ["secrets"]}]}}
+              ],
               "additionalProperties": false,
               "properties": {
                 "prefix": {
@@ -27,6 +31,14 @@ extension ConfigurationSchema {
                   "type": "string", "pattern": "^/"
                 },
                 "access": {"enum": ["read", "write", "readwrite"]},
+                "as": {
+                  "description": "Instead of 'access': a service reads the keys and reports to rollouts, and a team follows their changes without secrets.",
+                  "enum": ["service", "team"]
+                },
+                "source": {
+                  "description": "With 'as: team': the source that the team may ask for a sync. Default: the name in configsync.yaml.",
+                  "type": "string"
+                },
                 "secrets": {
                   "description": "If false, encrypted values are masked.",
                   "type": "boolean", "default": true

@@ -52,7 +52,7 @@ package struct ReadableReports: Sendable {
     prefixes.map {
       String(decoding: $0.dropFirst(ReservedKeys.consumers().utf8.count - 1), as: UTF8.self)
     }
-    .filter { !$0.hasSuffix("/" + RelayRecord.directory) }
+    .filter { !$0.hasSuffix("/" + ReservedKeys.relayFolder) }
   }
 
   private func covers(_ prefix: String) -> Bool {

@@ -8,8 +8,6 @@ package struct RelayRecord: Hashable, Sendable, Codable {
     case missing
   }
 
-  /// The directory of lists and registrations, so that one grant covers both and no consumer's record.
-  package static let directory: String = "@relays/"
   /// The lag from which a relay is stale. One that is starting has less.
   private static let staleSeconds: Int = 5
   /// The end of the key that lists a top relay and those below it.
@@ -43,7 +41,7 @@ package struct RelayRecord: Hashable, Sendable, Codable {
 
   /// The key without a lease that stays until the relay stops in an orderly way, or is retired.
   package var registrationKey: String {
-    ReservedKeys.consumers(of: prefixes.first ?? "/") + RelayRecord.directory + name
+    ReservedKeys.relays(of: prefixes.first ?? "/") + name
   }
 
   /// The value of that key.
@@ -57,7 +55,7 @@ package struct RelayRecord: Hashable, Sendable, Codable {
 
   /// Returns the key that lists a top relay and those below it.
   package static func listKey(under prefix: String, lease: Int64) -> String {
-    ReservedKeys.consumers(of: prefix) + directory + String(UInt64(bitPattern: lease), radix: 16)
+    ReservedKeys.relays(of: prefix) + String(UInt64(bitPattern: lease), radix: 16)
       + suffix
   }
 
@@ -70,7 +68,7 @@ package struct RelayRecord: Hashable, Sendable, Codable {
 
   package static func isRegistration(key: [UInt8]) -> Bool {
     key.starts(with: ReservedKeys.consumers().utf8)
-      && key.firstRange(of: ("/" + directory).utf8) != nil
+      && key.firstRange(of: ("/" + ReservedKeys.relayFolder).utf8) != nil
   }
 
   /// Returns the running and the missing relays among the keys of the consumers' folder, by name.
@@ -92,7 +90,7 @@ package struct RelayRecord: Hashable, Sendable, Codable {
         item.key.elementsEqual(found.registrationKey.utf8),
         !running.contains(found.registrationKey),
         covers(
-          found.listedUnder.map { ReservedKeys.consumers(of: $0) + directory }
+          found.listedUnder.map { ReservedKeys.consumers(of: $0) + ReservedKeys.relayFolder }
             ?? ReservedKeys.consumers())
       else { return nil }
       return found.registration
