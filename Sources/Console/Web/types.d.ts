@@ -170,6 +170,7 @@ type Source = {
   committed?: string;
   url?: string;
   hasRepository: boolean;
+  isRepositoryDenied: boolean;
   opensPullRequests: boolean;
   repository?: string;
   branch?: string;

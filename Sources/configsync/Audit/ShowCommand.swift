@@ -28,7 +28,7 @@ struct ShowCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "show", abstract: "Show the changes in a revision or commit.",
     discussion: """
-      The commit may be applied, merged or refused. Without one, shows the latest change. \
+      The commit may be applied, merged or refused. Without one, shows the latest change that you may read. \
       Compacted values are read from the repository, if it contains their commits.
 
       Examples:
@@ -206,6 +206,9 @@ struct ShowCommand: AsyncParsableCommand {
   private func latestRevision(in client: ConfigClient) async throws -> Int64 {
     var filter = FilteredLog.Filter(includesCorrections: false)
     filter.source = source
+    if let own: Int64 = try await latestReadableRevision(matching: filter, in: client) {
+      return own
+    }
     guard
       let latest: AuditEntry = try await FilteredLog(filter, limit: 1, from: client).entries.first
     else { throw CommandFailure(.no, "no commit has been applied yet") }
@@ -215,6 +218,25 @@ struct ShowCommand: AsyncParsableCommand {
     else { return latest.revision }
     return try await client.records().filteredEntries(affectedBy: record.facts.commit.text)
       .map(\.revision).max() ?? latest.revision
+  }
+
+  /// Returns the latest change of the keys that a team may read; nil if there is none, or if the user may read all.
+  private func latestReadableRevision(matching filter: FilteredLog.Filter, in client: ConfigClient)
+    async throws -> Int64?
+  {
+    do {
+      _ = try await client.range(.prefix(Array("/".utf8)), limit: 1, secrets: .hidden)
+      return nil
+    } catch let error as ClientError where error.cause == .permissionDenied {
+      var revisions: [Int64] = []
+      for range in try await client.readableRanges(user: cluster.operatorName)
+      where !ReservedKeys.contains(range.start) && range == KeySpan(prefix: range.start) {
+        var own: FilteredLog.Filter = filter
+        own.keys = KeySelection(prefix: String(decoding: range.start, as: UTF8.self))
+        revisions += try await FilteredLog(own, limit: 1, from: client).entries.map(\.revision)
+      }
+      return revisions.max()
+    }
   }
 
   /// Returns the only source with a filter that a commit has affected; nil if any source will do.

@@ -25,7 +25,7 @@ struct KeyArgument: Sendable {
     var denial: ClientError?
     for selection in KeySelection.prefixes(for: text) {
       do {
-        if try await matches(selection) { return selection }
+        if let found: KeySelection = try await readable(selection, where: matches) { return found }
         denial = nil
       } catch let error as ClientError where error.cause == .permissionDenied {
         denial = selection.prefix == text || denial != nil ? error : nil
@@ -34,6 +34,22 @@ struct KeyArgument: Sendable {
     if let file: KeySelection = fileSelection, try await matches(file) { return file }
     if let denial { throw denial }
     return nil
+  }
+
+  /// A grant on `/api/` doesn't cover the prefix `/api`, which includes `/api-v2/`. So a denied prefix is tried as a folder.
+  private func readable(
+    _ selection: KeySelection, where matches: (KeySelection) async throws -> Bool
+  )
+    async throws -> KeySelection?
+  {
+    do {
+      return try await matches(selection) ? selection : nil
+    } catch let denial as ClientError
+      where denial.cause == .permissionDenied && !selection.prefix.hasSuffix("/")
+    {
+      let folder = KeySelection(prefix: selection.prefix + "/")
+      return try await matches(folder) ? folder : nil
+    }
   }
 
   /// Returns the meaning that has keys in the store; nil if none has.
@@ -45,6 +61,22 @@ struct KeyArgument: Sendable {
       try await client.range(
         .prefix(Array($0.prefix.utf8)), at: revision, limit: 1, consistency, secrets: .hidden
       ).count > 0
+    }
+  }
+
+  /// Does the same for a command that can use an absolute prefix as it is; nil if that is all it can mean.
+  func selectionIfAmbiguous(
+    in client: ConfigClient, _ consistency: ClientConsistency = .linearizable
+  )
+    async throws -> KeySelection?
+  {
+    guard !text.isEmpty, !(text.hasPrefix("/") && text.hasSuffix("/")) else { return nil }
+    guard text.hasPrefix("/") else { return try await selection(in: client, consistency) }
+    // Even without keys, the prefix that the user may read is the one to use.
+    return try await readable(KeySelection(prefix: text)) {
+      _ = try await client.range(
+        .prefix(Array($0.prefix.utf8)), limit: 1, consistency, secrets: .hidden)
+      return true
     }
   }
 

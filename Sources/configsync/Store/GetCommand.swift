@@ -61,45 +61,44 @@ struct GetCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    var command: GetCommand = self
-    var selection: KeySelection?
-    if prefix, !key.hasPrefix("/"), !key.isEmpty {
-      selection = try await cluster.withReadingClient { [self] in
-        try await KeyArgument(key).selection(in: $0, serializable ? .serializable : .linearizable)
-      }
+    try await cluster.withReadingClient { [self] client in
+      let selection: KeySelection? =
+        prefix
+        ? try await KeyArgument(key).selectionIfAmbiguous(
+          in: client, serializable ? .serializable : .linearizable) : nil
+      var command: GetCommand = self
       command.key = selection?.prefix ?? key
+      let (found, marks, advice) = try await command.read(selection, from: client)
+      try command.report(found, marks: marks, advice: advice)
     }
-    try await command.run(selecting: selection)
   }
 
-  private func run(selecting selection: KeySelection?) async throws {
+  private func read(_ selection: KeySelection?, from client: ConfigClient) async throws -> (
+    items: [ClientItem], marks: [[UInt8]: TypeMark], advice: String
+  ) {
     let bytes = Array(key.utf8)
-    let (found, marks, advice) = try await cluster.withReadingClient {
-      [self] client -> ([ClientItem], [[UInt8]: TypeMark], String) in
-      var revision: Int64 = 0
-      if let at {
-        revision = try await client.revision(
-          named: at, reading: prefix ? KeySpan(prefix: bytes) : KeySpan(key: bytes))
-      }
-      // The program's records may be among the keys, and don't count.
-      let mayHide = prefix && limit > 0 && !isAsked
-      let result: ClientRangeResult = try await client.range(
-        prefix ? .prefix(bytes) : .key(bytes), at: revision, limit: mayHide ? 0 : limit,
-        serializable ? .serializable : .linearizable,
-        secrets: keysOnly ? .hidden : prefix || output == .yaml ? .marked : .opened
-      )
-      if let at, case .time(let time) = HistoryPoint(at) {
-        try await warnOfManualWrites(around: time, since: result, in: client)
-      }
-      var items: [ClientItem] = result.items.filter { selection?.contains($0.key) != false }
-      if prefix, items.isEmpty { await KeyArgument(key).warnOfNoMatch(in: client) }
-      if mayHide { items = Array(items.filter { !$0.isRecord }.prefix(Int(limit))) }
-      let marks: [[UInt8]: TypeMark] =
-        items.isEmpty
-        ? [:] : try await readMarks(at: revision == 0 ? result.revision : revision, from: client)
-      return (items, marks, items.isEmpty && !prefix ? try await suggestion(client) : "")
+    var revision: Int64 = 0
+    if let at {
+      revision = try await client.revision(
+        named: at, reading: prefix ? KeySpan(prefix: bytes) : KeySpan(key: bytes))
     }
-    try report(found, marks: marks, advice: advice)
+    // The program's records may be among the keys, and don't count.
+    let mayHide = prefix && limit > 0 && !isAsked
+    let result: ClientRangeResult = try await client.range(
+      prefix ? .prefix(bytes) : .key(bytes), at: revision, limit: mayHide ? 0 : limit,
+      serializable ? .serializable : .linearizable,
+      secrets: keysOnly ? .hidden : prefix || output == .yaml ? .marked : .opened
+    )
+    if let at, case .time(let time) = HistoryPoint(at) {
+      try await warnOfManualWrites(around: time, since: result, in: client)
+    }
+    var items: [ClientItem] = result.items.filter { selection?.contains($0.key) != false }
+    if prefix, items.isEmpty { await KeyArgument(key).warnOfNoMatch(in: client) }
+    if mayHide { items = Array(items.filter { !$0.isRecord }.prefix(Int(limit))) }
+    let marks: [[UInt8]: TypeMark] =
+      items.isEmpty
+      ? [:] : try await readMarks(at: revision == 0 ? result.revision : revision, from: client)
+    return (items, marks, items.isEmpty && !prefix ? try await suggestion(client) : "")
   }
 
   private func report(_ found: [ClientItem], marks: [[UInt8]: TypeMark], advice: String) throws {

@@ -48,6 +48,8 @@ extension Viewer {
     var committed: String?
     var url: String?
     var hasRepository: Bool
+    /// True if the console has the repository, but the user may not read all of the source's keys.
+    var isRepositoryDenied: Bool
     var opensPullRequests: Bool
     /// The URL or path that the reconciler polls, without credentials.
     var repository: String?
@@ -172,6 +174,7 @@ extension Viewer {
       waiting: max(staged, try await waitingRows(of: source).count), daemon: source.daemon,
       committed: source.head?.facts?.committer.time,
       url: repository?.source.url, hasRepository: repository != nil,
+      isRepositoryDenied: repository == nil && repositories[source.name] != nil,
       opensPullRequests: repository?.forge != nil,
       repository: readsAll(of: source.name) ? source.status.repository : nil,
       branch: source.status.branch, lastPoll: lastPoll,

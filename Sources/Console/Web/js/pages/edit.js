@@ -223,12 +223,12 @@ export async function edit({ query, status }) {
     const words = keys[0].isNew ? [key, '--new'] : [key];
     return [head, h('p', 'A secret is changed in a clone:'), command`configsync secret seal ${words}`];
   }
-  if (!source?.hasRepository || !isEditable(start))
-    return [
-      head,
-      h('p.lead', "The console edits values that fit on one line, and needs the source's repository."),
-      byHand(wanted, keys),
-    ];
+  if (!source?.hasRepository || !isEditable(start)) {
+    const cause = source?.isRepositoryDenied
+      ? `To edit in the console, you need read permission on all of ${source.prefix}, because a preview can show any of its keys.`
+      : "The console edits values that fit on one line, and needs the source's repository.";
+    return [head, h('p.lead', cause), byHand(wanted, keys)];
+  }
   const isComplete = wanted.assignments.every(({ value, copy, unset }) => value !== null || copy || unset);
   const siblings = await siblingsOf(key.slice(0, key.lastIndexOf('/') + 1), keys).catch(() => []);
   return [head, form(wanted, keys, siblings), isComplete && (await preview(wanted, source, keys))];
