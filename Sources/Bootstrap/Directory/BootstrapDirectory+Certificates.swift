@@ -63,13 +63,7 @@ extension BootstrapDirectory {
   func clientCertificates(of state: BootstrapState, now: Date) throws -> [(
     file: String, certificate: IssuedCertificate
   )] {
-    try ledger(of: state, now: now).entries().compactMap { entry in
-      guard let file: String = entry.file, !entry.isRevoked, file != "admin.pem",
-        !file.contains("/")
-          || ClientCredential.Kind.allCases.contains(where: { file.hasPrefix($0.rawValue + "/") })
-      else { return nil }
-      return (file, entry.certificate)
-    }
+    try ledger(of: state, now: now).clientCertificates()
   }
 
   /// Renews the certificates of services and people, and returns their files.

@@ -32,6 +32,7 @@ extension ClusterOptions {
   {
     var report: HealthReport = try await client.healthReport(of: health, user: operatorName)
     if health.hasLeader, report.hasRecords { await savedPermissions?.check(client, in: &report) }
+    savedPermissions?.checkCertificates(in: &report)
     return report
   }
 

@@ -1,5 +1,8 @@
+import Foundation
 import HostSystem
+import Identity
 import Logging
+import RecordModel
 import Records
 import Synchronization
 
@@ -64,8 +67,18 @@ extension ClusterOptions {
       defer { used = used ?? connection }
       return used == nil
     }
-    for warning in connection.warnings where isFirst {
+    guard isFirst else { return }
+    for warning in connection.warnings + [certificateWarning].compactMap(\.self) {
       printError("configsync: warning: \(printableLine(warning))")
     }
+  }
+
+  /// Nil unless the client certificate expires soon. One that can't be loaded fails the connection instead.
+  private var certificateWarning: String? {
+    guard !cert.isEmpty, let end: Date = try? TLSIdentity(tls).reportedExpiry() else { return nil }
+    let (expiry, now) = (end.formatted(.iso8601), Int64(Date().timeIntervalSince1970))
+    guard CertificateExpiry.isNear(expiry, now: now) else { return nil }
+    return
+      "your certificate \(cert) \(CertificateExpiry.text(expiry, now: now)); ask an administrator to renew it"
   }
 }

@@ -1,3 +1,5 @@
+import RecordModel
+
 /// A reason why commits can't reach services, or soon won't.
 package struct HealthProblem: Hashable, Sendable, Encodable {
   /// The kind of a problem. The raw values appear in JSON and as the `cause` label of metrics.
@@ -27,6 +29,7 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
     case backupFailed = "backup_failed"
     case backupOverdue = "backup_overdue"
     case permissionsOutdated = "permissions_outdated"
+    case clientCertificate = "client_certificate_expiring"
 
     case reconcilerLost = "reconciler_lost"
     case reconcilerStalled = "reconciler_stalled"
@@ -75,6 +78,8 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
   package var prefixes: [String]?
   /// The key whose deletion ends the problem, if its subject is permanently gone.
   package var removableKey: String?
+  /// The command that deletes that key; nil for `del`.
+  package var removal: String?
 
   private enum CodingKeys: CodingKey { case cause, source, message, detail, fix, prefixes }
 
@@ -87,6 +92,22 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
 }
 
 extension HealthProblem {
+  /// Returns the problem of certificates that a bootstrap directory has issued to people, jobs and services.
+  ///
+  /// - Parameters:
+  ///   - files: the first to expire comes first.
+  ///   - expiry: that of the first, in the format of RFC 3339.
+  package static func expiringCertificates(
+    _ files: [String], from expiry: String, now: Int64, fix: String
+  ) -> HealthProblem {
+    HealthProblem(
+      cause: .clientCertificate,
+      message: "the certificate \(oneLine(files[0])) \(CertificateExpiry.text(expiry, now: now))",
+      detail: files.count > 1
+        ? "also due: " + oneLine(shortList(of: Array(files.dropFirst()))) : nil,
+      fix: fix)
+  }
+
   /// Returns the problem of a store that lacks changes which a bootstrap directory has saved.
   package static func outdatedPermissions(missing: [String], fix: String) -> HealthProblem {
     HealthProblem(
