@@ -15,7 +15,7 @@ struct RelayCommand: AsyncParsableCommand {
 
       Example:
         configsync relay --prefix /production/ --data-dir relay --listen-http http://127.0.0.1:2391
-      """)
+      """, subcommands: [Retire.self])
 
   @Option(
     name: [.long, .customShort("p")],

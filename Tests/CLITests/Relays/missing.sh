@@ -26,6 +26,7 @@ background direct "$program" render --prefix /app/ --out "$work/app.json"
 rollout /app/
 zone
 list=$(etcdctl get --prefix --keys-only /.configsync/consumers/app/@relays/ | grep '[.]relays$')
+says 1 'is running' configsync relay retire zone
 says 1 reserved configsync del "$list"
 says 1 reserved configsync del --prefix /.configsync/consumers/app/@relays/
 via zone background relayed "$program" render --prefix /app/ --instance relayed --out "$work/relayed.json"
@@ -42,6 +43,7 @@ eventually says 0 '' configsync status
 zone
 stop zone
 eventually says 0 'relay zone has stopped reporting' configsync status
-says 0 '' configsync del /.configsync/consumers/app/@relays/zone
+says 1 "no relay 'zoen'" configsync relay retire zoen
+says 0 'retired relay zone' env -u CONFIGSYNC_ENDPOINTS "$program" relay retire zone --endpoints "$CONFIGSYNC_ENDPOINTS"
 status_of_zone() { configsync status | sed -n /zone/p; }
 prints_nothing status_of_zone

@@ -115,8 +115,8 @@ package struct HealthReport: Sendable {
     var all: [HealthProblem] = problems + notices
     for index in all.indices.filter({ all[$0].removableKey != nil }).prefix(HealthLimits.removals) {
       guard let key: String = all[index].removableKey, await mayDelete(key) else { continue }
-      all[index].fix.replace(
-        HealthProblem.removalByOthers, with: "run: configsync del " + Quoting.shell(oneLine(key)))
+      let command: String = all[index].removal ?? "del " + Quoting.shell(oneLine(key))
+      all[index].fix.replace(HealthProblem.removalByOthers, with: "run: configsync " + command)
     }
     notices = all.suffix(notices.count)
     problems = all.dropLast(notices.count)

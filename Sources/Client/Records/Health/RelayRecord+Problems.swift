@@ -25,7 +25,7 @@ extension RelayRecord {
         message: "\(label) has stopped reporting, so its consumers may miss commits",
         fix: "check the relay and its network. If it is permanently gone, "
           + HealthProblem.removalByOthers,
-        removableKey: registrationKey)
+        removableKey: registrationKey, removal: "relay retire " + Quoting.shell(oneLine(name)))
     }
     if isStale {
       return HealthProblem(

@@ -12,7 +12,7 @@ package struct PrintedCommands: Sendable {
   ]
   /// The commands that use one cluster. `wait` covers a group, which a context would narrow.
   private static let ofCluster: Set<Substring> = ofSource.union([
-    "apply", "del", "history", "log", "plan", "put", "show", "source", "status",
+    "apply", "del", "history", "log", "plan", "put", "relay", "show", "source", "status",
   ])
 
   private let source: String?
