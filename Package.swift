@@ -259,7 +259,7 @@ targets += module(
   ])
 targets += module(
   "ServerSettings", in: .member,
-  ["OpenID", "Compiler", "ConfigModel", "Encryption", "HostSystem", "KeyServices"])
+  ["OpenID", "Compiler", "ConfigModel", "Encryption", "HostSystem", "KeyServices", "TextCoding"])
 targets += module(
   "Server", in: .member,
   [
@@ -286,7 +286,8 @@ targets += module(
     "Encryption",
     "GitSource",
     "HostSystem",
-    "Identity", "Jsonnet", "KeyServices", "Records", "Sealing", "ServerSettings", "Reconciler",
+    "Identity", "Jsonnet", "KeyServices", "OpenID", "Records", "Sealing", "ServerSettings",
+    "Reconciler",
     "StoreModel", crypto,
   ])
 targets += module(

@@ -3,6 +3,7 @@ package import ConfigModel
 import Foundation
 import KeyServices
 package import OpenID
+import TextCoding
 
 /// A reader of `--oidc-config`, which lists OpenID Connect issuers.
 package struct IssuerFileReader: SettingsFileReader {
@@ -13,7 +14,7 @@ package struct IssuerFileReader: SettingsFileReader {
   private static let keys: [String] = [
     "audiences", "caFile", "cliClientId", "clientAuthMethod", "clientId", "clientSecretFile",
     "displayName", "groupsClaim", "groupsPrefix", "jwksFile", "jwksRefresh", "jwksUrl", "name",
-    "requiredClaims", "scopes", "url", "usernameClaim", "usernamePrefix",
+    "requiredClaims", "scopes", "tokenFile", "url", "usernameClaim", "usernamePrefix",
   ]
 
   /// - Throws: `ServerSettingsError` with all errors in the file.
@@ -46,9 +47,8 @@ package struct IssuerFileReader: SettingsFileReader {
   private mutating func issuer(_ value: ConfigValue) -> IssuerSetting {
     var issuer: IssuerSetting = IssuerSetting()
     for member in members(value, "an issuer") { read(member, into: &issuer) }
-    for key in ["name", "url"] where value[key] == nil {
-      invalid(value.span, "an issuer has no '\(key)'")
-    }
+    if value["name"] == nil { invalid(value.span, "an issuer has no 'name'") }
+    if value["url"] == nil { issuer.url = defaultURL(of: value, tokenFile: issuer.keysTokenFile) }
     if issuer.audiences.isEmpty {
       invalid(value.span, "an issuer needs 'clientId' for people, or 'audiences' for workloads")
     }
@@ -72,6 +72,7 @@ package struct IssuerFileReader: SettingsFileReader {
     case "caFile": issuer.caFile = file(value, key)
     case "jwksFile": issuer.keyFile = file(value, key)
     case "jwksUrl": issuer.keysURL = text(value, key)
+    case "tokenFile": issuer.keysTokenFile = file(value, key)
     case "jwksRefresh":
       issuer.keyRefresh = duration(member, from: .zero) ?? .zero
     case "usernameClaim": issuer.usernameClaim = text(value, key) ?? ""
@@ -84,6 +85,24 @@ package struct IssuerFileReader: SettingsFileReader {
       }
     default: unknown(member, among: IssuerFileReader.keys)
     }
+  }
+
+  /// Returns the `iss` of the member's own token. The operator has named that file, so its signature needs no check.
+  private mutating func defaultURL(of issuer: ConfigValue, tokenFile: String?) -> String {
+    struct Claims: Decodable { let iss: String }
+    guard let tokenFile else {
+      invalid(issuer.span, "an issuer has no 'url'")
+      return ""
+    }
+    guard let parts: [Substring] = try? PrivateFile.read(tokenFile).split(separator: "."),
+      parts.count == 3, let payload: Data = Base64.decodeLeniently(parts[1]),
+      let claims: Claims = try? JSONDecoder().decode(Claims.self, from: payload)
+    else {
+      invalid(
+        issuer.span, "an issuer has no 'url', and its tokenFile has no readable token with 'iss'")
+      return ""
+    }
+    return claims.iss
   }
 
   /// The name becomes part of a file name and of the default prefix.

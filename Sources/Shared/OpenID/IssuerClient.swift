@@ -41,13 +41,15 @@ package struct IssuerClient: Sendable {
 
   /// Fetches the issuer's key set.
   ///
-  /// - Parameter keysURL: the URL of the keys; nil to take it from the discovery document.
-  package func keySet(at keysURL: String?) async throws(OpenIDError) -> Data {
+  /// - Parameters:
+  ///   - keysURL: the URL of the keys; nil to take it from the discovery document.
+  ///   - token: is sent only to `keysURL`.
+  package func keySet(at keysURL: String?, token: String? = nil) async throws(OpenIDError) -> Data {
     if let keysURL {
       guard let address: URL = Discovery.secureURL(keysURL) else {
         throw OpenIDError("the JWKS URL is not an https:// URL")
       }
-      return try await document(at: address)
+      return try await document(at: address, token: token)
     }
     let discovery: Discovery = try await discover()
     return try await document(at: discovery.endpoint(discovery.jwksURI, named: "jwks_uri"))
@@ -62,17 +64,22 @@ package struct IssuerClient: Sendable {
     }
   }
 
-  /// Fetches a public document. The request has no credentials, so it may follow redirects.
-  private func document(at start: URL) async throws(OpenIDError) -> Data {
+  /// Fetches a document. Only a request without a token follows redirects.
+  private func document(at start: URL, token: String? = nil) async throws(OpenIDError) -> Data {
+    guard token?.utf8.allSatisfy({ 0x21...0x7e ~= $0 }) != false else {
+      throw OpenIDError("the token file must have a single token")
+    }
+    let credentials: [(String, String)] = token.map { [("Authorization", "Bearer " + $0)] } ?? []
     var address: URL = start
     for _ in 0...OpenIDLimits.redirects {
       let response: OutboundResponse = try await send(
         OutboundRequest(
           method: "GET", url: address,
-          headers: [("Accept", "application/json, application/jwk-set+json")], body: nil))
+          headers: [("Accept", "application/json, application/jwk-set+json")] + credentials,
+          body: nil))
       if response.status == 200 { return response.body }
       let shown: String = IssuerClient.display(address)
-      guard [301, 302, 303, 307, 308].contains(response.status),
+      guard token == nil, [301, 302, 303, 307, 308].contains(response.status),
         let location: String = response.header("Location")
       else { throw OpenIDError("\(shown) responded with HTTP \(response.status)") }
       guard let target: URL = URL(string: location, relativeTo: address),

@@ -35,6 +35,8 @@ package struct IssuerSetting: Hashable, Sendable {
   package var keyFile: String?
   /// The URL of the keys; nil to take `jwks_uri` from the discovery document.
   package var keysURL: String?
+  /// A file with the bearer token that `keysURL` requires, as Kubernetes does. It is sent nowhere else.
+  package var keysTokenFile: String?
   /// The interval at which keys are fetched; zero to use only `keyFile`.
   package var keyRefresh: Duration = .seconds(300)
 
@@ -103,6 +105,7 @@ extension IssuerSetting {
     if let keysURL, Discovery.secureURL(keysURL) == nil {
       return "the JWKS URL must be https://, or http:// on a loopback address, without credentials"
     }
+    if keysTokenFile != nil, keysURL == nil { return "tokenFile requires jwksUrl" }
     if keyFile == nil, keyRefresh == .zero {
       return "a refresh interval of 0 requires a JWKS file"
     }

@@ -64,11 +64,11 @@ extension SchemaNode {
   private static let scalars: [String] = ["string", "number", "boolean"]
 
   private static let issuer: SchemaNode = .map(
-    "", required: ["name", "url"],
+    "", required: ["name"],
     [
       ("name", .string("The issuer's name.", pattern: "^[a-z0-9][a-z0-9-]{0,62}$")),
       ("displayName", .string("The name on the console's sign-in page.")),
-      ("url", .string("The issuer's URL, as in the iss claim.")),
+      ("url", .string("The issuer's URL, as in the iss claim. Default: that of tokenFile.")),
       ("clientId", .typed("The client ID with which people sign in.", scalars)),
       ("cliClientId", .typed("A separate client ID for 'configsync login'.", scalars)),
       ("audiences", .oneOrMore("Additional accepted values of the aud claim.", scalars)),
@@ -82,6 +82,7 @@ extension SchemaNode {
       ("caFile", .string("A PEM file with the CAs that verify the issuer.")),
       ("jwksFile", .string("A file with the issuer's public keys.")),
       ("jwksUrl", .string("The URL of the issuer's public keys. Default: from discovery.")),
+      ("tokenFile", .string("A file with the bearer token for jwksUrl.")),
       ("jwksRefresh", .duration("How often the public keys are fetched.")),
       ("usernameClaim", .string("The claim with the user name.")),
       ("usernamePrefix", .string("The prefix of user names. Default: NAME:", pattern: ":$")),

@@ -17,6 +17,8 @@ package struct TokenRefusal: Error, Hashable, CustomStringConvertible {
   package var cause: Cause
   /// The part that the token's holder may see: facts about the token, not the member's settings.
   package var clientMessage: String
+  /// True if the token may be valid, but its issuer's keys are unavailable.
+  var isUnchecked: Bool = false
   /// Further facts for the operator, such as the expected value.
   private var note: String?
 

@@ -88,11 +88,13 @@ final class IssuerKeys: Sendable {
       throw TokenRefusal(.signature, "the token's signature does not match the issuer's \(key)")
     case .unknownKey:
       let (ids, problem): ([String], String?) = state.withLock { ($0.keys.ids, $0.fetchProblem) }
-      throw TokenRefusal(
+      var refusal = TokenRefusal(
         .unknownKey,
         "the token is signed with an unknown \(key)"
           + (problem == nil ? "" : ", and the member can't fetch the issuer's keys"),
         note: problem ?? "known keys: \(TokenRefusal.quoted(ids))")
+      refusal.isUnchecked = problem != nil || state.withLock { $0.file ?? $0.fetched } == nil
+      throw refusal
     }
   }
 
@@ -173,7 +175,7 @@ final class IssuerKeys: Sendable {
     let before: IssuerKeyState = state.withLock { $0 }
     let bytes: Data
     do {
-      bytes = try await client.keySet(at: setting.keysURL)
+      bytes = try await client.keySet(at: setting.keysURL, token: keysToken())
     } catch {
       state.withLock { $0.fetchFailed(error.description, at: now) }
       guard !Task.isCancelled, error.description != before.fetchProblem else { return }
@@ -192,6 +194,17 @@ final class IssuerKeys: Sendable {
       guard problem != before.fetchProblem else { return }
       logger.error(
         "the fetched JWKS is invalid; keeping the previous keys", metadata: ["error": "\(error)"])
+    }
+  }
+
+  /// The file is read for each request, since Kubernetes replaces its token.
+  private func keysToken() async throws(OpenIDError) -> String? {
+    guard let path: String = setting.keysTokenFile else { return nil }
+    do {
+      return try await onFileThread { try PrivateFile.read(path) }
+        .trimmingCharacters(in: .whitespacesAndNewlines)
+    } catch {
+      throw OpenIDError("\(error)")
     }
   }
 
