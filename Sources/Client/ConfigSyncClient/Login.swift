@@ -13,6 +13,8 @@ public struct ClientCredentials: Hashable, Sendable {
   public var password: String
   /// A file with a token for the cluster. It is read again when the cluster no longer accepts the token.
   public var tokenFile: String?
+  /// A token that is never renewed; nil for none.
+  var token: String?
   /// The source of tokens that replaces the password; nil for none.
   var source: TokenSource?
 
@@ -24,6 +26,11 @@ public struct ClientCredentials: Hashable, Sendable {
   public init(tokenFile: String) {
     (user, password) = ("", "")
     self.tokenFile = tokenFile
+  }
+
+  package init(token: String) {
+    (user, password) = ("", "")
+    self.token = token.trimmingCharacters(in: .whitespacesAndNewlines)
   }
 }
 
@@ -61,7 +68,9 @@ final class Login: Sendable {
 
   /// True if the next request must first exchange the password for a token.
   var needsCluster: Bool {
-    guard let credentials, credentials.tokenFile == nil, credentials.source == nil else {
+    guard let credentials, credentials.tokenFile == nil, credentials.token == nil,
+      credentials.source == nil
+    else {
       return false
     }
     return state.withLock { if case .unknown = $0 { true } else { false } }
@@ -77,6 +86,7 @@ final class Login: Sendable {
     guard let credentials, state.withLock({ if case .unknown = $0 { true } else { false } }) else {
       return
     }
+    if let token: String = credentials.token { return state.withLock { $0 = .token(token) } }
     if let file = credentials.tokenFile {
       guard let text = try? String(contentsOfFile: file, encoding: .utf8) else {
         throw ClientError(.refused, "the token in \(SecretPath.display(file)) can't be read")

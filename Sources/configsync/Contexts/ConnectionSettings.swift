@@ -9,6 +9,8 @@ struct ConnectionSettings: Decodable, Sendable {
   var user: String?
   var password: String?
   var tokenFile: String?
+  /// It has no flag, which other users could read in the process list.
+  var token: String?
   var cacert: String?
   var cert: String?
   var key: String?
@@ -18,7 +20,8 @@ struct ConnectionSettings: Decodable, Sendable {
     ConnectionSettings(
       context: environment("CONTEXT"), endpoints: environment("ENDPOINTS"),
       user: environment("USER"), password: environment("PASSWORD"),
-      tokenFile: environment("TOKEN_FILE"), cacert: environment("CACERT"),
+      tokenFile: environment("TOKEN_FILE"), token: environment("TOKEN"),
+      cacert: environment("CACERT"),
       cert: environment("CERT"), key: environment("KEY"))
   }
 
@@ -26,7 +29,8 @@ struct ConnectionSettings: Decodable, Sendable {
     ConnectionSettings(
       context: context ?? other.context, endpoints: endpoints ?? other.endpoints,
       user: user ?? other.user, password: password ?? other.password,
-      tokenFile: tokenFile ?? other.tokenFile, cacert: cacert ?? other.cacert,
+      tokenFile: tokenFile ?? other.tokenFile, token: token ?? other.token,
+      cacert: cacert ?? other.cacert,
       cert: cert ?? other.cert, key: key ?? other.key,
       skipsVerification: skipsVerification || other.skipsVerification)
   }

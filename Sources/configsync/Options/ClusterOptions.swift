@@ -126,7 +126,9 @@ struct ClusterOptions: ParsableArguments {
     try checkContext()
     let user: String = user
     guard !user.isEmpty else {
-      return tokenFile.isEmpty ? loginCredentials : ClientCredentials(tokenFile: tokenFile)
+      guard tokenFile.isEmpty else { return ClientCredentials(tokenFile: tokenFile) }
+      let token: String = cert.isEmpty ? connection.settings.token ?? "" : ""
+      return loginCredentials ?? (token.isEmpty ? nil : ClientCredentials(token: token))
     }
     if let colon = user.firstIndex(of: ":") {
       return ClientCredentials(
