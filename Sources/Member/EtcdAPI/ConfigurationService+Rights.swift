@@ -30,10 +30,12 @@ extension ConfigurationService {
     guard auth.isEnabled, let asked = request.caller else { return response }
     do {
       try describe(try await caller(asked, in: auth), by: auth, in: &response)
+      response.caller.byIssuer = await isProvenByIssuer(asked)
     } catch let refusal as TokenRefusal {
       base.refusals.record(refusal, from: session.audit.address)
       response.refusal = .invalidToken
       response.detail = refusal.clientMessage
+      response.isUnchecked = refusal.isUnchecked
     } catch StoreError.auth(let error) {
       response.refusal =
         error == .callerUnknown ? .unknownUser : error == .tokenInvalid ? .invalidToken : .denied
@@ -61,11 +63,20 @@ extension ConfigurationService {
     }
   }
 
+  private func isProvenByIssuer(_ asked: Configsync_V1_RightsRequest.OneOf_Caller) async -> Bool {
+    switch asked {
+    case .token(let token): await base.tokens.isOfIssuer(token)
+    case .proven(let proven): proven.byIssuer
+    case .certificate: false
+    }
+  }
+
   private func describe(
     _ caller: Caller, by auth: AuthState, in response: inout Configsync_V1_RightsResponse
   ) throws(StoreError) {
     let rights: Rights = try auth.rights(of: caller)
     response.isRelay = try auth.isRelay(caller)
+    response.hasRole_p = !auth.roles(of: caller).isEmpty
     response.caller.user = Data(caller.user?.bytes ?? [])
     switch caller {
     case .user(_, let revision): response.caller.provenAt = revision

@@ -33,7 +33,7 @@ final class Session: Sendable {
   var isStreamFromGo: Bool { call.isStreamFromGo }
   /// The user that the client's certificate names.
   var certified: String? { call.peer?.user(byCommonName: base.options.usesCommonNames) }
-  private var token: String? { call.metadata["token"] ?? call.metadata["authorization"] }
+  var token: String? { call.metadata["token"] ?? call.metadata["authorization"] }
 
   var secrets: SecretsView { SecretsView(of: call) }
 

@@ -18,10 +18,11 @@ package struct HTTPGateway: Sendable {
 
   /// - Parameter moreMetrics: returns further metrics of this process, in Prometheus' text format.
   package init(
-    services: GRPCServices, probe: MemberProbe,
+    services: GRPCServices, probe: MemberProbe, guardsMetrics: Bool = false,
     moreMetrics: @escaping @Sendable () async -> String = { "" }
   ) {
-    let pages: MemberPages = MemberPages(services: services, probe: probe, moreMetrics: moreMetrics)
+    let pages: MemberPages = MemberPages(
+      services: services, probe: probe, guardsMetrics: guardsMetrics, moreMetrics: moreMetrics)
     self.init(services: services) { try await pages.answerPlain($0, $1) }
   }
 

@@ -24,6 +24,8 @@ struct MemberPages: Sendable {
 
   let services: GRPCServices
   let probe: MemberProbe
+  /// True if the listener admits clients without a certificate, who don't get the metrics.
+  var guardsMetrics: Bool = false
   let moreMetrics: @Sendable () async -> String
 
   func answerPlain(_ request: HTTPRequest, _ writer: HTTPResponseWriter) async throws {
@@ -41,6 +43,9 @@ struct MemberPages: Sendable {
       try await answerChecks(MemberPages.liveness, parts.dropFirst().first, request, writer)
     case "readyz":
       try await answerChecks(MemberPages.readiness, parts.dropFirst().first, request, writer)
+    case "metrics" where guardsMetrics && request.isUncertified:
+      try await writer.respond(
+        .forbidden, MemberPages.plain, Array(UncertifiedCalls.metricsRefusal.utf8))
     case "metrics":
       let own: String = Metrics.text(
         try probe.figures(), calls: services.counts, traffic: services.traffic)

@@ -91,7 +91,7 @@ package struct ConfigSyncServer: Sendable {
     let issuers = try await TrustedIssuers(
       options.issuers, directory: configuration.dataDirectory, logger: logger)
     (serviceOptions.issuers, serviceOptions.logger) = (issuers, logger)
-    let (services, logins) = try await etcdServices(for: member, options: serviceOptions)
+    let (services, logins) = try await clientServices(of: member, options: serviceOptions)
     if try member.isRemoved() { throw RemovedError(directory: configuration.dataDirectory) }
     let transport = try await listening(on: ConfigSyncServer.text(of: peerAddresses)) {
       try await TCPTransport(
@@ -132,10 +132,22 @@ package struct ConfigSyncServer: Sendable {
     if wasRemoved { throw exclusion(of: member) }
   }
 
+  /// The console's logins don't pass the gate, since its listener has rules of its own.
+  private func clientServices(of member: ClusterMember, options given: ServiceOptions) async throws
+    -> (services: GRPCServices, logins: MemberLogins)
+  {
+    let (services, logins) = try await etcdServices(for: member, options: given)
+    guard options.clientTLS.invitesCertificate else { return (services, logins) }
+    return (services.guarded(by: MemberGate(beside: logins)), logins)
+  }
+
   private func gateway(
     of running: RunningMember, services: GRPCServices, identities: MemberIdentities
   ) -> HTTPGateway {
-    HTTPGateway(services: services, probe: MemberProbe(running.member)) { [moreMetrics] in
+    HTTPGateway(
+      services: services, probe: MemberProbe(running.member),
+      guardsMetrics: options.clientTLS.invitesCertificate
+    ) { [moreMetrics] in
       await PeerMetrics.text(running.transport.figures, own: running.member.configuration.id)
         + identities.metricsText + running.keeper.metricsText + running.logins.metricsText
         + moreMetrics(running)

@@ -40,6 +40,8 @@ struct RelayPages: Sendable {
         reason == nil ? .ok : .serviceUnavailable,
         "{\"health\":\"\(reason == nil)\",\"reason\":\(Quoting.double(reason ?? ""))}")
     case "/version": try await respond(.ok, HTTPGateway.versionText, type: "application/json")
+    case "/metrics" where request.isUncertified && relay.settings.listenerTLS.invitesCertificate:
+      try await respond(.forbidden, UncertifiedCalls.metricsRefusal)
     case "/metrics":
       let text: String = (metrics + tlsMetrics + MetricFamily.process).map(\.text).joined()
       try await respond(.ok, text, type: "text/plain; version=0.0.4; charset=utf-8")

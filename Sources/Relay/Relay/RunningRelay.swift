@@ -83,7 +83,8 @@ final class RunningRelay: Sendable {
     RelayServices(relay: parts, logins: resource.logins, clientURLs: clientURLs).register(
       in: &services)
     ReportService(relay: parts, board: reports).register(in: &services)
-    return services
+    guard parts.settings.listenerTLS.invitesCertificate else { return services }
+    return services.guarded(by: UncertifiedCallers(authority: parts.authority))
   }
 
   /// Runs until the task is cancelled.

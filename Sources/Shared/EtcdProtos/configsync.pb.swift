@@ -127,6 +127,9 @@ public nonisolated struct Configsync_V1_ProvenCaller: Sendable {
   /// The revision of the permissions at the proof.
   public var provenAt: UInt64 = 0
 
+  /// True if the proof was an OIDC issuer's token.
+  public var byIssuer: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -171,6 +174,12 @@ public nonisolated struct Configsync_V1_RightsResponse: Sendable {
 
   /// Fingerprints of the certificates in the member's client CRL. Only a request without a caller gets them.
   public var revoked: [UInt64] = []
+
+  /// True if the caller or one of its groups has a role.
+  public var hasRole_p: Bool = false
+
+  /// With INVALID_TOKEN: true if the token may be valid, but its issuer's keys are unavailable.
+  public var isUnchecked: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -896,7 +905,7 @@ nonisolated extension Configsync_V1_RightsRequest.Certificate: SwiftProtobuf.Mes
 
 nonisolated extension Configsync_V1_ProvenCaller: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ProvenCaller"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}groups\0\u{3}proven_at\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}groups\0\u{3}proven_at\0\u{3}by_issuer\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -907,6 +916,7 @@ nonisolated extension Configsync_V1_ProvenCaller: SwiftProtobuf.Message, SwiftPr
       case 1: try { try decoder.decodeSingularBytesField(value: &self.user) }()
       case 2: try { try decoder.decodeRepeatedBytesField(value: &self.groups) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.provenAt) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.byIssuer) }()
       default: break
       }
     }
@@ -922,6 +932,9 @@ nonisolated extension Configsync_V1_ProvenCaller: SwiftProtobuf.Message, SwiftPr
     if self.provenAt != 0 {
       try visitor.visitSingularUInt64Field(value: self.provenAt, fieldNumber: 3)
     }
+    if self.byIssuer != false {
+      try visitor.visitSingularBoolField(value: self.byIssuer, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -929,6 +942,7 @@ nonisolated extension Configsync_V1_ProvenCaller: SwiftProtobuf.Message, SwiftPr
     if lhs.user != rhs.user {return false}
     if lhs.groups != rhs.groups {return false}
     if lhs.provenAt != rhs.provenAt {return false}
+    if lhs.byIssuer != rhs.byIssuer {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -936,7 +950,7 @@ nonisolated extension Configsync_V1_ProvenCaller: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Configsync_V1_RightsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".RightsResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}auth_enabled\0\u{1}version\0\u{1}refusal\0\u{1}detail\0\u{1}caller\0\u{3}is_root\0\u{3}is_relay\0\u{1}readable\0\u{1}visible\0\u{1}writable\0\u{1}revoked\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}auth_enabled\0\u{1}version\0\u{1}refusal\0\u{1}detail\0\u{1}caller\0\u{3}is_root\0\u{3}is_relay\0\u{1}readable\0\u{1}visible\0\u{1}writable\0\u{1}revoked\0\u{3}has_role\0\u{3}is_unchecked\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -955,6 +969,8 @@ nonisolated extension Configsync_V1_RightsResponse: SwiftProtobuf.Message, Swift
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.visible) }()
       case 10: try { try decoder.decodeRepeatedMessageField(value: &self.writable) }()
       case 11: try { try decoder.decodeRepeatedFixed64Field(value: &self.revoked) }()
+      case 12: try { try decoder.decodeSingularBoolField(value: &self.hasRole_p) }()
+      case 13: try { try decoder.decodeSingularBoolField(value: &self.isUnchecked) }()
       default: break
       }
     }
@@ -998,6 +1014,12 @@ nonisolated extension Configsync_V1_RightsResponse: SwiftProtobuf.Message, Swift
     if !self.revoked.isEmpty {
       try visitor.visitPackedFixed64Field(value: self.revoked, fieldNumber: 11)
     }
+    if self.hasRole_p != false {
+      try visitor.visitSingularBoolField(value: self.hasRole_p, fieldNumber: 12)
+    }
+    if self.isUnchecked != false {
+      try visitor.visitSingularBoolField(value: self.isUnchecked, fieldNumber: 13)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1013,6 +1035,8 @@ nonisolated extension Configsync_V1_RightsResponse: SwiftProtobuf.Message, Swift
     if lhs.visible != rhs.visible {return false}
     if lhs.writable != rhs.writable {return false}
     if lhs.revoked != rhs.revoked {return false}
+    if lhs.hasRole_p != rhs.hasRole_p {return false}
+    if lhs.isUnchecked != rhs.isUnchecked {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1,3 +1,4 @@
+import Identity
 import NIOCore
 import Synchronization
 
@@ -5,15 +6,20 @@ import Synchronization
 package final class ClientConnection: Sendable {
   /// The address of the client; nil for a Unix socket.
   package let address: String?
+  /// True if the connection uses TLS.
+  package let isSecure: Bool
   private let endings = Mutex<[@Sendable () -> Void]?>([])
   /// The event loop of the connection; nil in a test without one.
   private let loop: (any EventLoop)?
 
-  package init(address: String? = nil) { (self.address, loop) = (address, nil) }
+  package init(address: String? = nil, isSecure: Bool = false) {
+    (self.address, self.isSecure, loop) = (address, isSecure, nil)
+  }
 
   /// The connection of a channel, which ends with it.
   init(_ channel: any Channel) {
     (address, loop) = (channel.remoteAddress?.ipAddress, channel.eventLoop)
+    isSecure = channel.isServedWithTLS
     channel.closeFuture.whenComplete { [self] _ in close() }
   }
 

@@ -70,6 +70,13 @@ package struct GRPCServices: Sendable {
     methods[path] = (counter, counter.method)
   }
 
+  /// Returns the same services with another function around each method. They share their counts.
+  func wrappingMethods(in wrap: (_ path: String, GRPCMethod) -> GRPCMethod) -> GRPCServices {
+    var wrapped: GRPCServices = self
+    for (path, entry) in methods { wrapped.methods[path]?.method = wrap(path, entry.method) }
+    return wrapped
+  }
+
   /// The call counts of each method since the start, sorted by path.
   package var counts: [(path: String, isStreaming: Bool, counts: GRPCCounts)] {
     methods.sorted { $0.key < $1.key }.map { path, entry in

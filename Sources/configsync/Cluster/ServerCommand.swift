@@ -199,6 +199,9 @@ struct ServerCommand: AsyncParsableCommand {
       _ = try options.encryption()
     }
     options.issuers = try issuer.settings()
+    guard !tls.clientCertOptional || !options.issuers.isEmpty else {
+      throw ValidationError("--client-cert-optional needs --oidc-issuer-url or --oidc-config")
+    }
     options.maxClientConnections = maxClientConnections
     options.maxUserConnections = limits.maxUserConnections
     options.maxUserWatches = limits.maxUserWatches

@@ -22,6 +22,11 @@ struct ServerTLSOptions: ParsableArguments {
   @Flag(help: "Require client certificates. Implied by --trusted-ca-file.")
   var clientCertAuth = false
 
+  @Flag(
+    help:
+      "Also accept clients without a certificate, if they have an OIDC issuer's token with a role.")
+  var clientCertOptional: Bool = false
+
   enum UserName: String, ExpressibleByArgument, CaseIterable { case uri, cn }
 
   @Option(
@@ -72,6 +77,9 @@ struct ServerTLSOptions: ParsableArguments {
   var tlsMinVersion = environment("TLS_MIN_VERSION", "TLS1.2")
 
   func validate() throws {
+    guard !clientCertOptional || !trustedCaFile.isEmpty else {
+      throw ValidationError("--client-cert-optional needs --trusted-ca-file")
+    }
     guard trustedCaFile.isEmpty, !clientCrlFile.isEmpty || !clientCertAllowedHostname.isEmpty else {
       return
     }
@@ -95,6 +103,7 @@ struct ServerTLSOptions: ParsableArguments {
     (settings.certificateFile, settings.keyFile) = (certFile, keyFile)
     (settings.authorityFile, settings.revocationFile) = (trustedCaFile, clientCrlFile)
     settings.requiresCertificate = clientCertAuth || !trustedCaFile.isEmpty
+    settings.invitesCertificate = clientCertOptional
     settings.allowedHosts = clientCertAllowedHostname.commaSeparated
     return settings
   }

@@ -67,8 +67,7 @@ struct ConsulRequest: Sendable {
     }
     wait =
       index == nil ? .zero : RelayLimits.wait(for: time > .zero ? time : RelayLimits.longestWait)
-    caller = Self.caller(
-      of: request, token: values["token"] ?? request.headers.first(name: "x-consul-token") ?? "")
+    caller = Self.caller(of: request)
   }
 
   /// The key or prefix whose waiting requests are woken by every change that matters to this one.
@@ -80,7 +79,10 @@ struct ConsulRequest: Sendable {
   }
 
   /// Consul's clients can't renew a token, so they may send `USER:PASSWORD` in its place.
-  private static func caller(of request: HTTPRequest, token: String) -> HTTPCaller {
+  static func caller(of request: HTTPRequest) -> HTTPCaller {
+    let given: String? = QueryParameters(request.query).values(of: "token").first
+    let token: String =
+      given.flatMap { $0.isEmpty ? nil : $0 } ?? request.headers.first(name: "x-consul-token") ?? ""
     var caller = HTTPCaller(of: request)
     if !token.isEmpty {
       caller.credential = Credential(token: token, peer: request.peer)

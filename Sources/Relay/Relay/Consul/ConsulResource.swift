@@ -1,4 +1,5 @@
 import GRPCServer
+import Identity
 import NIOHTTP1
 import RecordModel
 
@@ -16,7 +17,9 @@ struct ConsulResource: Sendable {
         shared.relay.clientLog.noteDenial(of: request.path, because: error.message)
       }
       let hint: String =
-        error.status == .unauthorized ? ". Use USER:PASSWORD as the Consul token" : ""
+        error.status == .unauthorized
+          && !(request.isUncertified && shared.relay.settings.listenerTLS.invitesCertificate)
+        ? ". Use USER:PASSWORD as the Consul token" : ""
       response = .init(
         status: error.status == .unauthorized ? .forbidden : error.status,
         headers: ["content-type": "text/plain; charset=utf-8"],
@@ -32,6 +35,7 @@ struct ConsulResource: Sendable {
 
   private func response(to http: HTTPRequest) async throws(ConfigProblem) -> ConfigResource.Response
   {
+    try await shared.admit(ConsulRequest.caller(of: http))
     let isKV: Bool = (http.path + "/").hasPrefix(ConsulRequest.root + "/")
     let fixed: String? = isKV ? nil : try fixedBody(for: http)
     guard http.method == .GET || http.method == .HEAD else {

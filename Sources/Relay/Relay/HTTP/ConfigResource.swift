@@ -1,6 +1,7 @@
 import ConfigSyncClient
 import EtcdAPI
 import GRPCServer
+import Identity
 import NIOHTTP1
 import RecordModel
 import RelayCore
@@ -64,6 +65,7 @@ struct ConfigResource: Sendable {
       throw ConfigProblem(.methodNotAllowed, "the configuration is read-only: change it in Git")
     }
     let request: ConfigRequest = try ConfigRequest(http)
+    try await admit(request.caller)
     guard relay.scope.contains(folder: request.folder) else {
       throw ConfigProblem(
         .notFound, "the relay does not follow \(oneLine(request.folder)): see its --prefix")
@@ -81,6 +83,16 @@ struct ConfigResource: Sendable {
       response.headers.add(name: "configsync-commit", value: commit.text)
     }
     return response
+  }
+
+  /// Throws if a caller without a certificate lacks an issuer's token with a role.
+  func admit(_ caller: HTTPCaller) async throws(ConfigProblem) {
+    guard caller.isUncertified, relay.settings.listenerTLS.invitesCertificate else { return }
+    do throws(GRPCStatus) {
+      try await UncertifiedCallers(authority: relay.authority).admit(caller)
+    } catch {
+      throw ConfigProblem(error)
+    }
   }
 
   /// Returns a credential that stays valid while a request waits.

@@ -7,8 +7,11 @@ struct HTTPCaller: Sendable {
   /// The encoded user and password of Basic authentication.
   var login: String?
   let acceptsGzip: Bool
+  /// See `GRPCCall.isUncertified`.
+  let isUncertified: Bool
 
   init(of request: HTTPRequest) {
+    isUncertified = request.isUncertified
     acceptsGzip = request.headers[canonicalForm: "accept-encoding"].contains { coding in
       coding.hasPrefix("gzip") && coding.split(separator: "=").last.flatMap { Double($0) } != 0
     }

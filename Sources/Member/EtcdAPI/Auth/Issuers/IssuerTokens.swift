@@ -37,6 +37,19 @@ struct IssuerTokens: TokenScheme {
     }
   }
 
+  /// Returns the caller of an issuer's token; nil for any other token, which is not checked.
+  func issuedCaller(with text: String) async throws(TokenRefusal) -> Caller? {
+    guard let token: SignedToken = await Self.parse(text), token.issuer != nil else { return nil }
+    return try await caller(with: token)
+  }
+
+  /// Returns true if a trusted issuer's keys decide on a token. That says nothing about its validity.
+  func isOfIssuer(_ text: String) async -> Bool { await issuers.knows(Self.parse(text)?.issuer) }
+
+  private static func parse(_ text: String) async -> SignedToken? {
+    await offEventLoop { SignedToken(withoutScheme(text)) }
+  }
+
   /// Returns the caller of a token that only an issuer can have signed.
   func caller(with token: SignedToken) async throws(TokenRefusal) -> Caller {
     let verdict: Result<IssuerIdentity, TokenRefusal> = await offEventLoop {
