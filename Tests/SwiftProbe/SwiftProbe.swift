@@ -39,6 +39,7 @@ import Identity
     settings.tls.authorityFile = environment["CONFIGSYNC_CACERT", default: ""]
     settings.tls.certificateFile = environment["CONFIGSYNC_CERT", default: ""]
     settings.tls.keyFile = environment["CONFIGSYNC_KEY", default: ""]
+    settings.credentials = environment["CONFIGSYNC_TOKEN_FILE"].map { .init(tokenFile: $0) }
     settings.instance = environment["CONFIGSYNC_INSTANCE"] ?? settings.instance
     settings.cache = environment["COPY"].map { .init(file: $0) }
     return settings

@@ -110,7 +110,7 @@ package final class BootstrapDirectory: Sendable {
     let file: String = path(BootstrapDirectory.stateName)
     guard let data: Data = FileManager.default.contents(atPath: file),
       let state: BootstrapState = try? JSONDecoder().decode(BootstrapState.self, from: data),
-      (BootstrapState.firstVersion...BootstrapState.environmentVersion).contains(state.version),
+      (BootstrapState.firstVersion...BootstrapState.issuerVersion).contains(state.version),
       (try? BootstrapHost.list(
         state.hosts.map { "\($0.name)=\($0.address)" }.joined(separator: ",")))
         == state.hosts

@@ -66,6 +66,17 @@ extension BootstrapState {
       # How long old values are kept. The audit trail of commits is always kept.
       CONFIGSYNC_AUTO_COMPACTION_RETENTION=720h
 
+      """ + issuerEnvironment
+  }
+
+  private var issuerEnvironment: String {
+    guard hasIssuers == true else { return "" }
+    return """
+
+      # People, pods and CI jobs need only a token of these issuers, and a role.
+      CONFIGSYNC_OIDC_CONFIG=\(BootstrapState.settingsDirectory)/\(BootstrapIssuers.fileName)
+      CONFIGSYNC_FLAGS=--client-cert-optional
+
       """
   }
 
@@ -90,7 +101,7 @@ extension BootstrapState {
     let directory: String = BootstrapState.settingsDirectory
     return clientEnvironment(user: "relay") + """
       CONFIGSYNC_NAME=\(host.name)
-      CONFIGSYNC_FLAGS=--prefix \(prefix) --cache-key-file \(directory)/relay-cache.key
+      CONFIGSYNC_FLAGS=--prefix \(prefix) --cache-key-file \(directory)/relay-cache.key\(hasIssuers == true ? " --client-cert-optional" : "")
       CONFIGSYNC_LISTEN_CLIENT_URLS=https://\(host.listener(port: Port.relay))
       CONFIGSYNC_ADVERTISE_CLIENT_URLS=https://\(host.authority(port: Port.relay))
       CONFIGSYNC_LISTEN_HTTP=https://\(host.listener(port: Port.relayHTTP))

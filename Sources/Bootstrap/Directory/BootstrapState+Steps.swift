@@ -68,6 +68,26 @@ extension BootstrapState {
     return steps + (phase == .running && hasOtherPrefixes && !restartsEarly ? relayRestart : [])
   }
 
+  /// Returns the restarts after which a running cluster has this state's issuers.
+  func issuerSteps(after previous: BootstrapState, hasNewFiles: Bool) -> [String] {
+    let isSwitched: Bool = hasIssuers != previous.hasIssuers
+    guard phase == .running, isSwitched || hasNewFiles else { return [] }
+    // The next member restarts only once the last one is back.
+    let restart: String =
+      "systemctl restart configsync && configsync check --members-only --context \(name) || break"
+    return [loop(hosts, restart)]
+      + (isSwitched ? relays.map { [loop($0, "systemctl restart configsync-relay")] } ?? [] : [])
+  }
+
+  /// Returns the commands with which a person gets access.
+  func signInAdvice(root: String) -> String {
+    """
+    people need only a copy of \(root)/ca.pem, and a role in access.yaml. They run:
+      configsync context add \(name) --endpoints \(serviceEndpoints.joined(separator: ",")) --cacert ca.pem\(contextGroup.map { " --group " + $0.shellWord } ?? "") --use
+      configsync login
+    """
+  }
+
   /// Returns the commands of a restore.
   func restoreSteps(after previous: BootstrapState, root: String) -> [String] {
     let replaced: [BootstrapHost] = (previous.departingHosts + previous.hosts).filter {

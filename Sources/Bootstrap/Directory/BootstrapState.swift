@@ -38,6 +38,8 @@ struct BootstrapState: Codable, Hashable, Sendable {
   static let firstVersion: Int = 1
   /// The version of a state with `only`, `secretRepository`, `sealTo`, `githubAppID` or `restores`, which 0.13.0 would drop.
   static let environmentVersion: Int = 2
+  /// The version of a state with `hasIssuers`, which 0.14.0 would drop.
+  static let issuerVersion: Int = 3
   static let consoleUser: String = "operator"
   static let settingsDirectory: String = "/etc/configsync"
 
@@ -57,6 +59,8 @@ struct BootstrapState: Codable, Hashable, Sendable {
   var sharedName: BootstrapHost?
   /// The Git provider that sends webhooks; nil if the reconcilers only poll.
   var webhook: String?
+  /// True if members and relays accept the tokens of the issuers in `common/`, even without a certificate.
+  var hasIssuers: Bool?
   var gitUser: String?
   var githubAppID: String?
   /// The name of the file in `common/` for each field of the source's `credentials`.

@@ -26,6 +26,9 @@ extension BootstrapRequest {
   /// Writes the keys, settings and install scripts to a directory.
   package func generate(in root: String, terminal: BootstrapTerminal) throws -> Outcome {
     let credentials = try BootstrapCredentials(credentials)
+    let issuers: BootstrapIssuers? = try oidcConfig.flatMap {
+      $0.isEmpty ? nil : try BootstrapIssuers(at: $0)
+    }
     let sealingKeys: [PrivateSealingKey] = try SecretSettings.keys(in: secretKeyFiles)
     let existing: BootstrapDirectory? =
       BootstrapDirectory.exists(at: root) ? try .create(root, terminal: terminal) : nil
@@ -57,6 +60,8 @@ extension BootstrapRequest {
     }
     try maintainCertificates(of: state, in: target)
     try credentials.write(to: target, replacing: previous, with: state)
+    let hasNewIssuers: Bool = try issuers?.write(to: target) == true
+    if state.hasIssuers == true { state.version = BootstrapState.issuerVersion }
     if state.phase == .generating { state.phase = .generated }
     if snapshot != nil {
       try target.removeRestoreScripts(of: state)
@@ -68,10 +73,12 @@ extension BootstrapRequest {
     terminal.say("wrote the \(scripts) scripts to \(root)/\(scripts)")
     if state.hosts.count == 1 { terminal.warn("a single host can't tolerate any failure") }
     state.notes(after: previous, root: root).forEach(terminal.say)
+    if issuers?.servesPeople == true { terminal.say(state.signInAdvice(root: root)) }
     return Outcome(
       of: state, isNew: previous.phase == .generating,
       nextSteps: snapshot == nil
         ? state.nextSteps(after: previous, root: root)
+          + state.issuerSteps(after: previous, hasNewFiles: hasNewIssuers)
         : state.restoreSteps(after: previous, root: root))
   }
 

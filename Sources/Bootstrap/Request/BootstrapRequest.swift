@@ -21,6 +21,8 @@ package struct BootstrapRequest: Sendable {
   package var sealTo: String?
   /// The name of a Git provider, or `none`.
   package var webhook: String?
+  /// The path of the issuers' file; empty for none.
+  package var oidcConfig: String?
   package var days: Int?
   package var renew: Bool = false
   package var rotatesCA: Bool = false
@@ -85,6 +87,7 @@ package struct BootstrapRequest: Sendable {
         .first
     }
     if let webhook { state.webhook = webhook == "none" ? nil : webhook }
+    if let oidcConfig { state.hasIssuers = oidcConfig.isEmpty ? nil : true }
     state.repository = repo ?? state.repository
     state.branch = branch ?? state.branch
     state.certificateDays = days ?? state.certificateDays

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Compiler
 import ConfigSyncClient
+import Daemon
 import GitSource
 import Operations
 import RecordModel

@@ -105,6 +105,11 @@ struct BootstrapCommand: AsyncParsableCommand {
         "Receive push webhooks from this Git provider: \(Generate.providers.joined(separator: ", "))."
     )
     var webhook: String?
+    @Option(
+      help: ArgumentHelp(
+        "A file with OIDC issuers, whose tokens then work without a client certificate. '' for none.",
+        valueName: "file"))
+    var oidcConfig: String?
     @Option(help: "The name of the cluster and its context. Default: the name of --dir.")
     var name: String?
     @Option(help: "The validity of the first host's certificates, in days. Default: 365.")
@@ -154,6 +159,7 @@ struct BootstrapCommand: AsyncParsableCommand {
       request.only = try KeyFilter(flags: only)
       request.sealTo = sealTo
       request.webhook = webhook
+      request.oidcConfig = oidcConfig
       request.days = days
       request.renew = renew
       request.rotatesCA = rotateCa

@@ -1,4 +1,4 @@
-import ConfigModel
+package import ConfigModel
 
 /// Edits of values that are no secrets.
 extension EditableFile {
@@ -20,7 +20,8 @@ extension EditableFile {
   }
 
   /// Returns the file with a value at a path. All other bytes stay.
-  func setting(_ keys: [String], toPlain value: ConfigValue) throws(Problem) -> EditableFile {
+  package func setting(_ keys: [String], toPlain value: ConfigValue) throws(Problem) -> EditableFile
+  {
     guard let updated: EditableFile = updatingItems(at: keys, toward: value) else {
       return try writing(value, at: keys)
     }
