@@ -75,25 +75,33 @@ extension UncertifiedGate {
     }
   }
 
-  /// A stream outlasts its caller's role, so each of its requests is confirmed.
+  /// A stream outlasts its caller's role, so each of its requests and responses is confirmed.
   fileprivate func guarding(_ body: @escaping GRPCMethod.Streaming) -> GRPCMethod.Streaming {
     { call, requests, writer in
       guard call.isUncertified else { return await body(call, requests, writer) }
       let proof: Proof
       do throws(GRPCStatus) { proof = try await admit(call) } catch { return error }
       let (endings, ending) = AsyncStream<GRPCStatus>.makeStream()
-      let confirmed = AsyncStream<[UInt8]> {
-        guard let request: [UInt8] = await requests.first(where: { _ in true }) else { return nil }
+      let confirmOrEnd: @Sendable () async throws -> Void = {
         do throws(GRPCStatus) {
           try await confirm(proof)
-          return request
         } catch {
           ending.yield(error)
-          return nil
+          throw error
         }
       }
+      let confirmed = AsyncStream<[UInt8]> {
+        guard let request: [UInt8] = await requests.first(where: { _ in true }),
+          (try? await confirmOrEnd()) != nil
+        else { return nil }
+        return request
+      }
+      let confirming = GRPCResponseWriter(transmit: { messages in
+        try await confirmOrEnd()
+        try await writer.send(all: messages)
+      })
       return await withDiscardingTaskGroup { group in
-        group.addTask { ending.yield(await body(call, confirmed, writer)) }
+        group.addTask { ending.yield(await body(call, confirmed, confirming)) }
         defer { group.cancelAll() }
         return await endings.first { _ in true } ?? GRPCStatus(.cancelled, "context canceled")
       }

@@ -8,6 +8,7 @@ usage: routes.py enabled|disabled|emptied DIRECTORY MEMBER-PORT RELAY-PORT RELAY
 
 import base64
 import http.client
+import itertools
 import json
 import queue
 import re
@@ -86,23 +87,31 @@ def channel_to(port: int, certificate: str | None = None) -> grpc.Channel:
     return grpc.secure_channel(f"127.0.0.1:{port}", credentials, [("grpc.enable_http_proxy", 0)])
 
 
-def call(channel: grpc.Channel, method: str, token: str, request: bytes = b"") -> int:
-    """Returns the code of a call, which is OK as soon as it has a response."""
-    metadata = [("token", token)] if token else []
-    responses = channel.stream_stream(method)(iter([request]), metadata=metadata, timeout=120)
+def code_of(responses: Iterator[bytes]) -> int:
+    """Returns the code of a stream, which is OK if it has another response or has ended well."""
     try:
         next(responses, None)
     except grpc.RpcError as error:
         return error.code().value[0]
-    responses.cancel()
     return OK
+
+
+def call(channel: grpc.Channel, method: str, token: str, request: bytes = b"") -> int:
+    """Returns the code of a call with one request."""
+    metadata = [("token", token)] if token else []
+    responses = channel.stream_stream(method)(iter([request]), metadata=metadata, timeout=120)
+    code = code_of(responses)
+    responses.cancel()
+    return code
 
 
 def connect(port: int, certificate: str | None = None) -> http.client.HTTPSConnection:
     """Connects with TLS."""
     context = ssl.create_default_context(cafile=CA)
     if certificate:
-        context.load_cert_chain(WORK / f"certs/{certificate}.pem", WORK / f"certs/{certificate}.key")
+        context.load_cert_chain(
+            WORK / f"certs/{certificate}.pem", WORK / f"certs/{certificate}.key"
+        )
     return http.client.HTTPSConnection("127.0.0.1", port, context=context, timeout=120)
 
 
@@ -148,7 +157,9 @@ def check_row(row: str, code: int) -> None:
     for port in (MEMBER, RELAY):
         with channel_to(port) as channel:
             for method in set(methods()) - OPEN_METHODS - {LOGIN}:
-                expect(f"{row} at {port}{method}", call(channel, method, token), code, UNIMPLEMENTED)
+                expect(
+                    f"{row} at {port}{method}", call(channel, method, token), code, UNIMPLEMENTED
+                )
         connection = connect(port)
         for path in gateway - OPEN_GATEWAY_PATHS - {GATEWAY_LOGIN}:
             found = code_in(fetch(connection, "/v3" + path, token, "{}")[1])
@@ -219,31 +230,36 @@ def check_admitted() -> None:
 
 
 def disable_beside_streams() -> None:
-    """Disables authentication, and checks that an open watch can't then ask for more keys."""
-    create = b"\x0a\x0b\x0a\x09/app/size"
+    """Disables authentication, and checks that open watches and polls then get nothing more."""
+    token, create = token_of("admitted"), b"\x0a\x0b\x0a\x09/app/size"
     streams = []
-    for port in (MEMBER, RELAY):
+    for port, asks_again in itertools.product((MEMBER, RELAY), (True, False)):
         requests: queue.Queue[bytes | None] = queue.Queue()
         requests.put(create)
         watch = channel_to(port).stream_stream("/etcdserverpb.Watch/Watch")
-        responses: Iterator[bytes] = watch(
-            iter(requests.get, None), metadata=[("token", token_of("admitted"))], timeout=240
-        )
+        responses = watch(iter(requests.get, None), metadata=[("token", token)], timeout=240)
         next(responses)
-        streams.append((port, requests, responses))
+        streams.append((port, asks_again, requests, responses))
+    poll = connect(RELAY_HTTP)
+    poll.request("GET", "/v1/kv/app/size", headers={"x-consul-token": token})
+    first = poll.getresponse()
+    first.read()
+    waiting = f"/v1/kv/app/size?wait=100s&index={first.getheader('x-consul-index')}"
+    poll.request("GET", waiting, headers={"x-consul-token": token})
     with channel_to(MEMBER, "admin") as channel:
         expect("auth disable", call(channel, "/etcdserverpb.Auth/AuthDisable", ""), OK)
-    deadline = time.monotonic() + 240
-    while fetch(connect(RELAY_HTTP), RELAY_ROUTES[0], "")[0] != 503 and time.monotonic() < deadline:
-        time.sleep(0.1)
-    for port, requests, responses in streams:
-        requests.put(create)
-        try:
-            next(responses)
-            mistakes.append(f"an open stream at {port} still creates watches")
-        except grpc.RpcError as error:
-            expect(f"an open stream at {port}", error.code().value[0], OUTAGE)
+        deadline = time.monotonic() + 240
+        while fetch(connect(RELAY_HTTP), RELAY_ROUTES[0], "")[0] != HTTP_STATUS[OUTAGE]:
+            assert time.monotonic() < deadline, "the relay has not noticed"
+        for port, _, requests, responses in filter(lambda stream: stream[1], streams):
+            requests.put(create)
+            expect(f"a new watch in an open stream at {port}", code_of(responses), OUTAGE)
+        put = b"\x0a\x09/app/size\x12\x012"
+        expect("a put", call(channel, "/etcdserverpb.KV/Put", "", put), OK)
+    for port, _, requests, responses in streams:
+        expect(f"an event in an open stream at {port}", code_of(responses), OUTAGE)
         requests.put(None)
+    expect("an open poll", poll.getresponse().status, HTTP_STATUS[OUTAGE])
 
 
 if COLUMN == "enabled":

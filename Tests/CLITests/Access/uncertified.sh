@@ -67,6 +67,7 @@ for endpoint in "$CONFIGSYNC_ENDPOINTS" "$relay"; do
   ETCDCTL_ENDPOINTS=$endpoint prints_exactly 1 etcdctl --cacert "$certs/ca.pem" --user "token:$(<"$work/admitted.token")" \
     get /app/size --print-value-only
   has /app/size 1 --endpoints "$endpoint" --user root:secret
+  says 1 '' bare CONFIGSYNC_TOKEN="$(<"$work/admitted.token")" "$program" exec --once --endpoints "$endpoint" --prefix /app/ -- printenv CONFIGSYNC_TOKEN
 done
 curl -fsS --cacert "$certs/ca.pem" --cert "$certs/admin.pem" --key "$certs/admin.key" "$CONFIGSYNC_ENDPOINTS/v3/auth/authenticate" \
   -d '{"name": "root", "password": "secret"}' | jq -r .token >"$work/password.token"

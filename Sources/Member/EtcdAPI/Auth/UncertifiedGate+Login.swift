@@ -13,7 +13,7 @@ extension UncertifiedGate {
     withToken.metadata = isToken ? ["token": login.password] : [:]
     do {
       _ = try await admit(withToken)
-    } catch  where error.code != .unavailable {
+    } catch  where error.isRefusal || error.code == .invalidArgument {
       // After any other status, etcd's clients would log in again at once.
       var failure = GRPCStatus(AuthError.authenticationFailed)
       failure.detail = error.detail

@@ -16,12 +16,12 @@ struct UncertifiedCallers: UncertifiedGate {
   }
 
   /// A password never counts, and is never forwarded.
-  func admit(_ caller: HTTPCaller) async throws(GRPCStatus) {
+  func admit(_ caller: HTTPCaller) async throws(GRPCStatus) -> Credential {
     guard caller.login == nil else {
       _ = try await decidedPermit(for: .none)
       throw Self.denial
     }
-    _ = try await permit(for: caller.credential)
+    return try await admit(caller.credential)
   }
 
   /// Returns the credential that holds after the token has expired.
@@ -52,7 +52,11 @@ struct UncertifiedCallers: UncertifiedGate {
     }
     try permit.checkCaller()
     // Neither etcd nor 0.14.0 says this, so in front of those, certificates stay required.
-    guard permit.response.caller.byIssuer else { throw Self.denial }
+    guard permit.response.caller.byIssuer else {
+      throw Self.denial.with(
+        detail: UncertifiedCalls.needsIssuer
+          + ", and only if the relay follows members newer than 0.14.0")
+    }
     guard permit.response.hasRole_p else {
       throw GRPCStatus(AuthError.permissionDenied).with(detail: UncertifiedCalls.needsRole)
     }

@@ -9,16 +9,18 @@ struct ConsulResource: Sendable {
   let shared: ConfigResource
 
   func answer(_ request: HTTPRequest, _ writer: HTTPResponseWriter) async throws {
+    let caller: HTTPCaller = ConsulRequest.caller(of: request)
     var response: ConfigResource.Response
     do throws(ConfigProblem) {
-      response = try await self.response(to: request)
+      response = try await shared.admitting(caller) { () throws(ConfigProblem) in
+        try await self.response(to: request)
+      }
     } catch {
       if [.unauthorized, .forbidden].contains(error.status) {
         shared.relay.clientLog.noteDenial(of: request.path, because: error.message)
       }
       let hint: String =
-        error.status == .unauthorized
-          && !(request.isUncertified && shared.relay.settings.listenerTLS.invitesCertificate)
+        error.status == .unauthorized && !shared.needsIssuer(caller)
         ? ". Use USER:PASSWORD as the Consul token" : ""
       response = .init(
         status: error.status == .unauthorized ? .forbidden : error.status,
@@ -35,7 +37,6 @@ struct ConsulResource: Sendable {
 
   private func response(to http: HTTPRequest) async throws(ConfigProblem) -> ConfigResource.Response
   {
-    try await shared.admit(ConsulRequest.caller(of: http))
     let isKV: Bool = (http.path + "/").hasPrefix(ConsulRequest.root + "/")
     let fixed: String? = isKV ? nil : try fixedBody(for: http)
     guard http.method == .GET || http.method == .HEAD else {

@@ -33,7 +33,9 @@ struct ConfigResource: Sendable {
   func answer(_ request: HTTPRequest, _ writer: HTTPResponseWriter) async throws {
     var response: Response
     do throws(ConfigProblem) {
-      response = try await self.response(to: request)
+      response = try await admitting(HTTPCaller(of: request)) { () throws(ConfigProblem) in
+        try await self.response(to: request)
+      }
     } catch {
       let text: String = "{\"error\": \(Quoting.double(error.message))}\n"
       response = Response(status: error.status, body: Array(text.utf8))
@@ -65,7 +67,6 @@ struct ConfigResource: Sendable {
       throw ConfigProblem(.methodNotAllowed, "the configuration is read-only: change it in Git")
     }
     let request: ConfigRequest = try ConfigRequest(http)
-    try await admit(request.caller)
     guard relay.scope.contains(folder: request.folder) else {
       throw ConfigProblem(
         .notFound, "the relay does not follow \(oneLine(request.folder)): see its --prefix")
@@ -85,14 +86,22 @@ struct ConfigResource: Sendable {
     return response
   }
 
-  /// Throws if a caller without a certificate lacks an issuer's token with a role.
-  func admit(_ caller: HTTPCaller) async throws(ConfigProblem) {
-    guard caller.isUncertified, relay.settings.listenerTLS.invitesCertificate else { return }
-    do throws(GRPCStatus) {
-      try await UncertifiedCallers(authority: relay.authority).admit(caller)
-    } catch {
-      throw ConfigProblem(error)
-    }
+  /// Returns true if the caller needs an issuer's token with a role.
+  func needsIssuer(_ caller: HTTPCaller) -> Bool {
+    caller.isUncertified && relay.settings.listenerTLS.invitesCertificate
+  }
+
+  /// Returns a response if a caller without a certificate has a role before and after it, since it may take minutes.
+  func admitting(_ caller: HTTPCaller, to respond: () async throws(ConfigProblem) -> Response)
+    async throws(ConfigProblem) -> Response
+  {
+    guard needsIssuer(caller) else { return try await respond() }
+    let gate = UncertifiedCallers(authority: relay.authority)
+    let proof: Credential
+    do { proof = try await gate.admit(caller) } catch { throw ConfigProblem(error) }
+    let response: Response = try await respond()
+    do { try await gate.confirm(proof) } catch { throw ConfigProblem(error) }
+    return response
   }
 
   /// Returns a credential that stays valid while a request waits.
