@@ -10,6 +10,7 @@ import Operations
 import Reconciler
 import RecordModel
 import Records
+import Sidecar
 import StoreModel
 
 /// Flags for the connection to the cluster. Environment variables and a context fill in the rest.
@@ -127,8 +128,7 @@ struct ClusterOptions: ParsableArguments {
     let user: String = user
     guard !user.isEmpty else {
       guard tokenFile.isEmpty else { return ClientCredentials(tokenFile: tokenFile) }
-      let token: String = cert.isEmpty ? connection.settings.token ?? "" : ""
-      return loginCredentials ?? (token.isEmpty ? nil : ClientCredentials(token: token))
+      return loginCredentials ?? variableCredentials
     }
     if let colon = user.firstIndex(of: ":") {
       return ClientCredentials(
@@ -143,6 +143,15 @@ struct ClusterOptions: ParsableArguments {
     }
     return ClientCredentials(
       user: user, password: password.isEmpty ? try ask("Password for \(user): ") : password)
+  }
+
+  /// The credentials of `CONFIGSYNC_TOKEN`; nil without it, or beside a certificate.
+  private var variableCredentials: ClientCredentials? {
+    guard cert.isEmpty, let token: String = connection.settings.token, !token.isEmpty else {
+      return nil
+    }
+    ProgramEnvironment.withholdToken()
+    return ClientCredentials(token: token)
   }
 
   /// Name of the operator for records: the user of the cluster, by name or by certificate, or else of
