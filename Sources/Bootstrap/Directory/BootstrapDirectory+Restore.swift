@@ -50,7 +50,7 @@ extension BootstrapDirectory {
       hosts: state.machines.map(\.address))
     state.restores = earlier.suffix(Self.restoreLimit - 1) + [restore]
     state.formerHosts = nil
-    state.version = BootstrapState.environmentVersion
+    state.version = max(state.version, BootstrapState.environmentVersion)
   }
 
   /// Writes the new token to each member's settings, even if an operator has edited that line.

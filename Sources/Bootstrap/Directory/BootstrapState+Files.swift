@@ -70,12 +70,12 @@ extension BootstrapState {
   }
 
   private var issuerEnvironment: String {
-    guard hasIssuers == true else { return "" }
+    guard hasIssuers else { return "" }
     return """
 
       # People, pods and CI jobs need only a token of these issuers, and a role.
       CONFIGSYNC_OIDC_CONFIG=\(BootstrapState.settingsDirectory)/\(BootstrapIssuers.fileName)
-      CONFIGSYNC_FLAGS=--client-cert-optional
+      CONFIGSYNC_CLIENT_CERT_OPTIONAL=true
 
       """
   }
@@ -101,7 +101,7 @@ extension BootstrapState {
     let directory: String = BootstrapState.settingsDirectory
     return clientEnvironment(user: "relay") + """
       CONFIGSYNC_NAME=\(host.name)
-      CONFIGSYNC_FLAGS=--prefix \(prefix) --cache-key-file \(directory)/relay-cache.key\(hasIssuers == true ? " --client-cert-optional" : "")
+      CONFIGSYNC_FLAGS=--prefix \(prefix) --cache-key-file \(directory)/relay-cache.key
       CONFIGSYNC_LISTEN_CLIENT_URLS=https://\(host.listener(port: Port.relay))
       CONFIGSYNC_ADVERTISE_CLIENT_URLS=https://\(host.authority(port: Port.relay))
       CONFIGSYNC_LISTEN_HTTP=https://\(host.listener(port: Port.relayHTTP))
@@ -111,7 +111,7 @@ extension BootstrapState {
       CONFIGSYNC_TRUSTED_CA_FILE=\(directory)/ca.pem
       CONFIGSYNC_CLIENT_CRL_FILE=\(directory)/ca.crl
 
-      """
+      """ + (hasIssuers ? "CONFIGSYNC_CLIENT_CERT_OPTIONAL=true\n" : "")
   }
 
   private var backupEnvironment: String {

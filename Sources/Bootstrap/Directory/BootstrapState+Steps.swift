@@ -69,9 +69,9 @@ extension BootstrapState {
   }
 
   /// Returns the restarts after which a running cluster has this state's issuers.
-  func issuerSteps(after previous: BootstrapState, hasNewFiles: Bool) -> [String] {
+  func issuerSteps(after previous: BootstrapState) -> [String] {
     let isSwitched: Bool = hasIssuers != previous.hasIssuers
-    guard phase == .running, isSwitched || hasNewFiles else { return [] }
+    guard phase == .running, issuerFiles != previous.issuerFiles else { return [] }
     // The next member restarts only once the last one is back.
     let restart: String =
       "systemctl restart configsync && configsync check --members-only --context \(name) || break"

@@ -38,7 +38,7 @@ struct BootstrapState: Codable, Hashable, Sendable {
   static let firstVersion: Int = 1
   /// The version of a state with `only`, `secretRepository`, `sealTo`, `githubAppID` or `restores`, which 0.13.0 would drop.
   static let environmentVersion: Int = 2
-  /// The version of a state with `hasIssuers`, which 0.14.0 would drop.
+  /// The version of a state with `issuerFiles`, which 0.14.0 would drop.
   static let issuerVersion: Int = 3
   static let consoleUser: String = "operator"
   static let settingsDirectory: String = "/etc/configsync"
@@ -59,8 +59,8 @@ struct BootstrapState: Codable, Hashable, Sendable {
   var sharedName: BootstrapHost?
   /// The Git provider that sends webhooks; nil if the reconcilers only poll.
   var webhook: String?
-  /// True if members and relays accept the tokens of the issuers in `common/`, even without a certificate.
-  var hasIssuers: Bool?
+  /// The hash of each file that `--oidc-config` has written to `common/`, by name; nil without issuers.
+  var issuerFiles: [String: String]?
   var gitUser: String?
   var githubAppID: String?
   /// The name of the file in `common/` for each field of the source's `credentials`.
@@ -92,6 +92,9 @@ struct BootstrapState: Codable, Hashable, Sendable {
 
   /// The token with which members start. `token` stays the same, since the hosts know their cluster by it.
   var clusterToken: String { restores?.last?.token ?? token }
+
+  /// True if members and relays accept the issuers' tokens, even without a certificate.
+  var hasIssuers: Bool { issuerFiles != nil }
 
   /// The hosts that are about to leave the cluster.
   var departingHosts: [BootstrapHost] {

@@ -87,7 +87,7 @@ struct BootstrapCredentials {
     if appID != nil {
       _ = try GitHubApp.repository(at: state.repository)
       state.credentialFiles["passwordFile"] = nil
-      state.version = BootstrapState.environmentVersion
+      state.version = max(state.version, BootstrapState.environmentVersion)
     } else if given.contains(where: { $0.file.field == "passwordFile" }) {
       state.credentialFiles[Self.appField] = nil
     }

@@ -26,9 +26,7 @@ extension BootstrapRequest {
   /// Writes the keys, settings and install scripts to a directory.
   package func generate(in root: String, terminal: BootstrapTerminal) throws -> Outcome {
     let credentials = try BootstrapCredentials(credentials)
-    let issuers: BootstrapIssuers? = try oidcConfig.flatMap {
-      $0.isEmpty ? nil : try BootstrapIssuers(at: $0)
-    }
+    let issuers: BootstrapIssuers? = try oidcConfig.map(BootstrapIssuers.init)
     let sealingKeys: [PrivateSealingKey] = try SecretSettings.keys(in: secretKeyFiles)
     let existing: BootstrapDirectory? =
       BootstrapDirectory.exists(at: root) ? try .create(root, terminal: terminal) : nil
@@ -53,6 +51,7 @@ extension BootstrapRequest {
         to: folder, keyFile: state.sealTo ?? KeyFile.publicName, adding: sealingKeys)
     }
     try target.createSecrets(of: state)
+    try issuers?.write(to: target, updating: &state)
     if rotatesCA, state.phase != .generating {
       // Invalid settings must fail before a step is taken, or repeating the command would skip its installation.
       try target.publish(&state)
@@ -60,8 +59,6 @@ extension BootstrapRequest {
     }
     try maintainCertificates(of: state, in: target)
     try credentials.write(to: target, replacing: previous, with: state)
-    let hasNewIssuers: Bool = try issuers?.write(to: target) == true
-    if state.hasIssuers == true { state.version = BootstrapState.issuerVersion }
     if state.phase == .generating { state.phase = .generated }
     if snapshot != nil {
       try target.removeRestoreScripts(of: state)
@@ -78,7 +75,7 @@ extension BootstrapRequest {
       of: state, isNew: previous.phase == .generating,
       nextSteps: snapshot == nil
         ? state.nextSteps(after: previous, root: root)
-          + state.issuerSteps(after: previous, hasNewFiles: hasNewIssuers)
+          + state.issuerSteps(after: previous)
         : state.restoreSteps(after: previous, root: root))
   }
 

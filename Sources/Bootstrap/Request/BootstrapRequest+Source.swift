@@ -25,7 +25,9 @@ extension BootstrapRequest {
         "--only requires --seal-to, with the public key file of this cluster's secrets, such as staging.pub"
       )
     }
-    if ownName != nil || state.sealTo != nil { state.version = BootstrapState.environmentVersion }
+    if ownName != nil || state.sealTo != nil {
+      state.version = max(state.version, BootstrapState.environmentVersion)
+    }
   }
 }
 

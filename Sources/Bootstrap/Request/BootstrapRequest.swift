@@ -87,7 +87,6 @@ package struct BootstrapRequest: Sendable {
         .first
     }
     if let webhook { state.webhook = webhook == "none" ? nil : webhook }
-    if let oidcConfig { state.hasIssuers = oidcConfig.isEmpty ? nil : true }
     state.repository = repo ?? state.repository
     state.branch = branch ?? state.branch
     state.certificateDays = days ?? state.certificateDays
@@ -136,7 +135,7 @@ package struct BootstrapRequest: Sendable {
     state.path = directory.path
     // With `only`, another cluster's first person may create access.yaml at any time.
     state.reconcilerIsRoot =
-      prefix.isBare || state.only != nil
+      prefix.isBare || state.only != nil || state.hasIssuers
       || folder.tree.files.contains { $0.path == Settings.accessFileName }
     return folder
   }

@@ -199,7 +199,7 @@ struct ServerCommand: AsyncParsableCommand {
       _ = try options.encryption()
     }
     options.issuers = try issuer.settings()
-    guard !tls.clientCertOptional || !options.issuers.isEmpty else {
+    guard !tls.optionalCertificate.isSet || !options.issuers.isEmpty else {
       throw ValidationError("--client-cert-optional needs --oidc-issuer-url or --oidc-config")
     }
     options.maxClientConnections = maxClientConnections

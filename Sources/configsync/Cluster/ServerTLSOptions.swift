@@ -22,10 +22,7 @@ struct ServerTLSOptions: ParsableArguments {
   @Flag(help: "Require client certificates. Implied by --trusted-ca-file.")
   var clientCertAuth = false
 
-  @Flag(
-    help:
-      "Also accept clients without a certificate, if they have an OIDC issuer's token with a role.")
-  var clientCertOptional: Bool = false
+  @OptionGroup var optionalCertificate: OptionalCertificateFlag
 
   enum UserName: String, ExpressibleByArgument, CaseIterable { case uri, cn }
 
@@ -77,9 +74,7 @@ struct ServerTLSOptions: ParsableArguments {
   var tlsMinVersion = environment("TLS_MIN_VERSION", "TLS1.2")
 
   func validate() throws {
-    guard !clientCertOptional || !trustedCaFile.isEmpty else {
-      throw ValidationError("--client-cert-optional needs --trusted-ca-file")
-    }
+    try optionalCertificate.validate(trustedCAFile: trustedCaFile)
     guard trustedCaFile.isEmpty, !clientCrlFile.isEmpty || !clientCertAllowedHostname.isEmpty else {
       return
     }
@@ -103,7 +98,7 @@ struct ServerTLSOptions: ParsableArguments {
     (settings.certificateFile, settings.keyFile) = (certFile, keyFile)
     (settings.authorityFile, settings.revocationFile) = (trustedCaFile, clientCrlFile)
     settings.requiresCertificate = clientCertAuth || !trustedCaFile.isEmpty
-    settings.invitesCertificate = clientCertOptional
+    settings.invitesCertificate = optionalCertificate.isSet
     settings.allowedHosts = clientCertAllowedHostname.commaSeparated
     return settings
   }

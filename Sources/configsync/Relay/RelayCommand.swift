@@ -120,7 +120,7 @@ struct RelayCommand: AsyncParsableCommand {
         "--max-bytes, --history-bytes, --max-client-connections and --max-waiting-requests must be "
           + "between 1 and 2^40")
     }
-    guard !trustLocal || !tls.clientCertOptional else {
+    guard !trustLocal || !tls.optionalCertificate.isSet else {
       throw ValidationError(
         "--trust-local checks no token, so it can't be combined with --client-cert-optional")
     }
@@ -189,15 +189,10 @@ struct RelayTLSOptions: ParsableArguments {
   @Option(help: "A revocation list (CRL) file for client certificates.")
   var clientCrlFile: String = environment("CLIENT_CRL_FILE", "")
 
-  @Flag(
-    help:
-      "Also accept clients without a certificate, if they have an OIDC issuer's token with a role.")
-  var clientCertOptional: Bool = false
+  @OptionGroup var optionalCertificate: OptionalCertificateFlag
 
   func validate() throws {
-    guard !clientCertOptional || !trustedCaFile.isEmpty else {
-      throw ValidationError("--client-cert-optional needs --trusted-ca-file")
-    }
+    try optionalCertificate.validate(trustedCAFile: trustedCaFile)
     guard trustedCaFile.isEmpty, !clientCrlFile.isEmpty else { return }
     throw ValidationError("--client-crl-file needs --trusted-ca-file")
   }
@@ -209,7 +204,7 @@ struct RelayTLSOptions: ParsableArguments {
     settings.authorityFile = trustedCaFile
     settings.revocationFile = clientCrlFile
     settings.requiresCertificate = !trustedCaFile.isEmpty
-    settings.invitesCertificate = clientCertOptional
+    settings.invitesCertificate = optionalCertificate.isSet
     return settings
   }
 }

@@ -22,8 +22,8 @@ dir=$work/prod member=https://127.0.0.1:2379 relay=https://127.0.0.1:2390
 
 # Replaces the tokens, as the kubelet does. The member's own has the API server as its audience.
 renew_tokens() {
-  kubectl create token member >"$work/next" && mv "$work/next" "$work/member.token"
-  kubectl create token api --audience configsync >"$work/next" && mv "$work/next" "$work/api.token"
+  kubectl create token member >"$work/next" && mv "$work/next" "$work/member.token" \
+    && kubectl create token api --audience configsync >"$work/next" && mv "$work/next" "$work/api.token"
 }
 for name in member api; do kubectl create serviceaccount $name >/dev/null; done
 renew_tokens
@@ -32,6 +32,7 @@ apiVersion: configsync/v1
 issuers:
   - {name: oidc, url: "$issuer", clientId: console, cliClientId: cli, clientSecretFile: secret, usernameClaim: email, groupsClaim: groups}
   - name: k8s
+    url: https://10.77.0.1:6443
     audiences: [configsync]
     jwksUrl: https://10.77.0.1:6443/openid/v1/jwks
     jwksRefresh: 2s
@@ -54,6 +55,16 @@ offer production v1
 background git "$(git --exec-path)/git-daemon" --listen=127.0.0.1 --export-all --base-path="$work"
 says 0 'configsync login' configsync bootstrap --dir "$dir" --hosts 127.0.0.1 --relays 127.0.0.1 \
   --repo git://127.0.0.1/repository --secret-key "$key" --oidc-config ../issuers.yaml
+
+# A later run loses no edit, and a cluster without issuers ships none of their files.
+cp -a "$dir" "$work/copy"
+again() { CONFIGSYNC_CONTEXTS_FILE=$work/unused.yaml configsync bootstrap --dir "$work/copy" --oidc-config "$1"; }
+echo '# Ours' >>"$work/copy/common/issuers.yaml"
+says 1 'was edited' again ../issuers.yaml
+rm "$work/copy/common/issuers.yaml"
+says 0 '' again ''
+says 1 '' grep -rlE 'oidc-|CERT_OPTIONAL' "$work"/copy/{common,install}
+
 mkdir "$work/etc"
 cp "$dir"/{ca.pem,ca.crl} "$dir"/common/* "$dir"/{hosts,relays}/127.0.0.1/* "$work/etc"
 sed -i "s|/etc/configsync|$work/etc|g" "$work"/etc/*.{env,yaml}

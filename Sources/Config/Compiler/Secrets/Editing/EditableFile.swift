@@ -34,7 +34,7 @@ package struct EditableFile {
   private let names: LineReading.Names
   let convention: Composition.Convention?
   /// The file's value; a map by name if it has several documents.
-  let root: ConfigValue
+  package let root: ConfigValue
   package private(set) var leaves: [Leaf] = []
   /// The paths at which each range of bytes appears: several, if aliases repeat it.
   private var paths: [Range<Int>: [[String]]] = [:]
