@@ -52,7 +52,8 @@ struct AccessBindingTests {
     for name in ["mia", "zoe", "ada"] { file = try file.binding(name, to: "api") }
     let text = String(decoding: file.bytes, as: UTF8.self)
     #expect(
-      text.hasSuffix("  - role: api\n    identities:\n      - ada\n      - mia\n      - zoe\n"),
+      text.contains(
+        "bindings:\n  - role: api\n    identities:\n      - ada\n      - mia\n      - zoe\n"),
       "\(text)")
   }
 

@@ -22,26 +22,32 @@ extension EditableFile {
     guard let index: Int = own.first else {
       let new: ConfigValue = value(
         .map([member("role", .string(role)), member("identities", .sequence([added]))]))
-      let all: ConfigValue = value(.sequence(bindings + [new]))
-      if let edited: EditableFile = appendingBlock(role: role, identity: identity, toGive: all) {
+      let next: Int = Self.position(of: role, among: bindings.map { $0["role"] })
+      let all: ConfigValue = value(.sequence(bindings[..<next] + [new] + bindings[next...]))
+      let line: Int? = bindings[next...].first.map { Int($0.span.start.line) }
+      if let edited = addingBlock(role: role, identity: identity, beforeLine: line, toGive: all) {
         return edited
       }
-      return try setting(["bindings"], toPlain: all)
+      return try setting(["bindings"], toPlain: value(.sequence(bindings + [new])))
     }
-    // In sorted order, two additions rarely touch adjacent lines, which Git can't merge.
     var identities: [ConfigValue] = members(index)
-    let next: Int? = identities.firstIndex {
-      if case .string(let other) = $0.content { other > identity } else { false }
-    }
-    identities.insert(added, at: next ?? identities.endIndex)
+    identities.insert(added, at: Self.position(of: identity, among: identities))
     return try setting(
       ["bindings", String(index), "identities"], toPlain: value(.sequence(identities)))
   }
 
-  /// Appends a binding with a line for each identity; nil if the list is in flow style, or the names need quotes.
-  private func appendingBlock(role: String, identity: String, toGive expected: ConfigValue)
-    -> EditableFile?
-  {
+  /// Returns the place of a name in sorted order. Git can merge two additions unless they are in the same place.
+  private static func position(of name: String, among others: [ConfigValue?]) -> Int {
+    others.firstIndex { if case .string(let other)? = $0?.content { other > name } else { false } }
+      ?? others.endIndex
+  }
+
+  /// Adds a binding with a line for each identity; nil if the list is in flow style, or the names need quotes.
+  ///
+  /// - Parameter line: the number of the next binding's first line; nil if there is none.
+  private func addingBlock(
+    role: String, identity: String, beforeLine line: Int?, toGive expected: ConfigValue
+  ) -> EditableFile? {
     var lines: [String] = String(decoding: bytes, as: UTF8.self).components(separatedBy: lineBreak)
     if lines.last != "" { lines.append("") }
     if root["bindings"] == nil { lines.insert("bindings:", at: lines.count - 1) }
@@ -51,7 +57,10 @@ extension EditableFile {
     lines[start].replace(/^bindings: *\[ *\]/, with: "bindings:")
     let section: ArraySlice<String> = lines[(start + 1)...].prefix { $0.first?.isLetter != true }
     let indent: Substring = section.lazy.compactMap { $0.prefixMatch(of: /( *)-/)?.1 }.first ?? "  "
-    let last: Int? = section.lastIndex { $0.prefixMatch(of: /\s*(#|$)/) == nil }
+    // Comments stay with the binding that follows them.
+    let last: Int? = section.prefix(line.map { max(0, $0 - start - 2) } ?? .max).lastIndex {
+      $0.prefixMatch(of: /\s*(#|$)/) == nil
+    }
     lines.insert(
       contentsOf: ["- role: " + role, "  identities:", "    - " + identity].map { indent + $0 },
       at: (last ?? start) + 1)
