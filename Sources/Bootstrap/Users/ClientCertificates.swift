@@ -26,9 +26,11 @@ extension SavedPermissions {
         key: String(contentsOfFile: root + "/ca.key", encoding: .utf8))
       let seconds = Int64(now.timeIntervalSince1970)
       let due = try CertificateLedger(in: root, of: authority).clientCertificates().filter {
-        $0.certificate.names.reportedExpiry(at: now).map {
-          CertificateExpiry.isNear($0.formatted(.iso8601), now: seconds)
-        } == true
+        // One that has expired was announced, and must not keep the cluster unhealthy.
+        $0.certificate.expiry > now
+          && $0.certificate.names.reportedExpiry(at: now).map {
+            CertificateExpiry.isNear($0.formatted(.iso8601), now: seconds)
+          } == true
       }
       guard let first: Date = due.first?.certificate.expiry else { return }
       report.add(
