@@ -13,12 +13,12 @@ struct SourceRolesTests {
     let expected: [ClientPermission] = [
       ClientPermission(.readWrite, prefix("/shop/")),
       ClientPermission(.readWrite, prefix("/.configsync/sources/shop/")),
-      ClientPermission(.read, prefix("/.configsync/sources/")),
-      ClientPermission(.read, prefix("/.configsync/removed/")),
       ClientPermission(.readWrite, prefix(".type:/shop/")),
       ClientPermission(.readWrite, prefix(".candidate:/shop/")),
-      ClientPermission(.readWrite, prefix("/.configsync/consumers/shop/")),
       ClientPermission(.readWrite, .key(Array("/shop".utf8))),
+      ClientPermission(.read, prefix("/.configsync/sources/")),
+      ClientPermission(.read, prefix("/.configsync/removed/")),
+      ClientPermission(.readWrite, prefix("/.configsync/consumers/shop/")),
     ]
     #expect(try permissions(of: "reconciler-shop", in: roles) == expected)
   }
@@ -32,6 +32,26 @@ struct SourceRolesTests {
         "/.configsync/sources/shop/suspension", "/.configsync/sources/shop/rejected/",
         "/.configsync/sources/shop/ring", "/.configsync/sources/shop/rollout",
         "/.configsync/sources/shop/decision",
+      ])
+  }
+
+  @Test func onCallUsersAndRelaysGetAllTheirRoles() throws {
+    var roles = SourceRoles(source: "shop", prefix: "/shop/")
+    roles.onCall = ["cy"]
+    roles.relay = ["edge=/shop/a/", "edge=/shop/b/"]
+    let assigned: [String] = roles.grants().filter { !$0.users.isEmpty }
+      .map { "\($0.role): \($0.users.joined(separator: " "))" }
+    #expect(
+      assigned == [
+        "root: root", "operator-shop: cy", "consumer-/shop/a/: edge", "consumer-/shop/b/: edge",
+        "emergency-shop: cy", "configsync-relay: edge",
+      ])
+    let written: [String] = try permissions(of: "emergency-shop", in: roles).map {
+      String(decoding: $0.key, as: UTF8.self)
+    }
+    #expect(
+      written == [
+        "/shop/", "/.configsync/sources/shop/", ".type:/shop/", ".candidate:/shop/", "/shop",
       ])
   }
 

@@ -53,6 +53,20 @@ struct IssuerClientTests {
     #expect(try await client.keySet(at: nil) == Data("keys".utf8))
   }
 
+  @Test func aTokenGoesOnlyToTheJWKSURL() async throws {
+    let (keys, moved) = (body("keys"), redirect("/k"))
+    let client = IssuerClient(url: Self.issuer) { request in
+      let hasToken: Bool = request.headers.contains { $0 == ("Authorization", "Bearer own") }
+      guard hasToken else { return OutboundResponse(status: 401) }
+      return request.url.path == "/k" ? keys : moved
+    }
+    #expect(try await client.keySet(at: "https://keys.test/k", token: "own") == Data("keys".utf8))
+    let error = await #expect(throws: OpenIDError.self) {
+      try await client.keySet(at: "https://keys.test/old", token: "own")
+    }
+    #expect(error?.description.hasSuffix("HTTP 302") == true)
+  }
+
   @Test func namesTheCauseOfAFailure() async {
     let cases: [(OutboundResponse, String)] = [
       (discovery(Self.issuer + "/"), "including a trailing slash"),

@@ -61,7 +61,10 @@ extension AuthCommand {
           throw ValidationError("--\(flag) must have the form USER=/PREFIX/, not '\(text)'")
         }
       }
-      guard !(admin + `operator` + operatorWithoutSecrets + onCall).contains(Self.groupMark) else {
+      let users: [String] = admin + reconciler + `operator` + operatorWithoutSecrets + onCall
+      guard !users.contains(Self.groupMark),
+        !(reader + consumer + relay).contains(where: { $0.hasPrefix(Self.groupMark + "=") })
+      else {
         throw ValidationError("'\(Self.groupMark)' must be followed by the name of a group")
       }
     }

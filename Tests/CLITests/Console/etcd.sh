@@ -31,6 +31,7 @@ answers status '[.keys, .sources]' '[4,[]]'
 answers 'changes?from=1&to=live' '[.rows[].new]' '["1","1","1",{"sealed":true}]'
 etcdctl role grant-permission guest read /.configsync/sources/ --prefix
 eventually says 22 'Permission denied' post sync '{"source": "acme"}'
+answers status '.sources[0] | [.hasRepository, .isRepositoryDenied]' '[false,true]'
 etcdctl role grant-permission guest write /.configsync/sources/acme/ring
 eventually post sync '{"source": "acme"}'
 eventually answers 'source?name=acme' '[.sync.by, .sync.outcome]' '["guest","synced"]'

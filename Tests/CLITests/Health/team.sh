@@ -25,6 +25,13 @@ answers_for_team 'consumers?offset=0' '[.consumers[] | .instance, .state]' '["sh
 change other.yaml /needed/d
 eventually says 1 other-1 configsync status
 says 0 'Partly checked' team status
+
+# The help's examples have no final slash, and the latest change is another team's.
+for command in log blame; do says 0 Ada team $command shop; done
+for name in shop /shop; do says 0 /shop/size team get --prefix $name; done
+says 0 /shop/size team show
+says 0 '1 of 1' team wait --consumers shop
+says 1 permission team log other
 says 0 'not checked: consumers and relays outside /shop/' team check
 
 # The commit only deletes a key, and the consumer first reads it at a later revision.

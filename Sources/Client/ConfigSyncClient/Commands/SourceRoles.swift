@@ -115,14 +115,9 @@ package struct SourceRoles: Sendable {
     ClientPermission(.readWrite, .key(Array(key.utf8)))
   }
 
-  private func permissions(of purpose: RolePurpose, on prefix: String) -> [ClientPermission] {
-    purpose.grants(on: prefix, source: source).flatMap { grant -> [ClientPermission] in
-      let text: String = grant.prefix.description
-      return switch grant.access {
-      case .read: ReservedKeys.contains(grant.prefix.bytes) ? [all(.read, text)] : readable(text)
-      case .write: [all(.write, text)]
-      case .readwrite: [grant.prefix.isFolder ? all(.readWrite, text) : one(text)]
-      }
+  private func servicePermissions(on prefix: String) -> [ClientPermission] {
+    RolePurpose.service.grants(on: prefix, source: source).flatMap {
+      $0.access == .read ? readable($0.prefix.description) : [all(.write, $0.prefix.description)]
     }
   }
 
@@ -190,7 +185,7 @@ package struct SourceRoles: Sendable {
     for (prefix, users) in byPrefix(consumer + relay) {
       grants.append(
         Grant(
-          role: "consumer-\(prefix)", permissions: permissions(of: .service, on: prefix),
+          role: "consumer-\(prefix)", permissions: servicePermissions(on: prefix),
           users: users))
     }
     if !onCall.isEmpty {
