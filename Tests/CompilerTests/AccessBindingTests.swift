@@ -13,12 +13,14 @@ struct AccessBindingTests {
     """
   private static let user: String = "spiffe://prod/user/cara"
 
-  private func policy(of text: String) -> AccessPolicy? {
+  private func policy(of text: String) -> AccessPolicy? { settings(of: text)?.access }
+
+  private func settings(of text: String) -> Settings? {
     let file = SourceTree.File(path: "access.yaml", byteCount: text.utf8.count) { Array(text.utf8) }
     var settings = Settings()
     var diagnostics: [Diagnostic] = []
     AccessReader.read(SourceTree([file]), into: &settings, &diagnostics)
-    return diagnostics.hasErrors ? nil : settings.access
+    return diagnostics.hasErrors ? nil : settings
   }
 
   @Test(
@@ -76,6 +78,14 @@ struct AccessBindingTests {
   func aPurposeStandsForOrdinaryGrants(fields: String, grants: String) throws {
     let expected: AccessPolicy = try #require(policy(of: Self.roles + "  x: [\(grants)]\n"))
     #expect(policy(of: Self.roles + "  x: [{prefix: /a/b/, \(fields)}]\n") == expected)
+  }
+
+  @Test(arguments: [("as: team", true), ("as: team, source: other", false), ("as: service", false)])
+  func aTeamMaySyncTheSourceThatAppliesItsRole(fields: String, maySync: Bool) throws {
+    let text: String = Self.roles + "  x: [{prefix: /a/, \(fields)}]\n"
+    let grants: [AccessPolicy.Grant] = try #require(
+      settings(of: text)?.access(appliedBy: "production")?.roles["x"])
+    #expect(grants.contains { $0.prefix == "/.configsync/sources/production/ring" } == maySync)
   }
 
   @Test(arguments: [

@@ -72,6 +72,6 @@ package struct SyncRecord: Hashable, Sendable, Codable {
   /// Returns the message for a user who may not request a sync of a source.
   package static func permissionHint(for source: String) -> String {
     "requesting a sync needs write permission for \(ReservedKeys.ring(of: source)); "
-      + "grant 'readwrite' on that key to your team's role in access.yaml. For an operator role, run 'configsync auth init' again"
+      + "in access.yaml, give your team's role a grant with 'as: team, source: \(source)'. For an operator role, run 'configsync auth init' again"
   }
 }

@@ -1,5 +1,4 @@
 import ConfigModel
-import Foundation
 
 extension EditableFile {
   /// Returns access.yaml with an identity in the first binding of a role, or in a new one. All other bytes stay.
@@ -48,7 +47,8 @@ extension EditableFile {
   private func addingBlock(
     role: String, identity: String, beforeLine line: Int?, toGive expected: ConfigValue
   ) -> EditableFile? {
-    var lines: [String] = String(decoding: bytes, as: UTF8.self).components(separatedBy: lineBreak)
+    var lines: [String] = String(decoding: bytes, as: UTF8.self)
+      .split(separator: lineBreak, omittingEmptySubsequences: false).map(String.init)
     if lines.last != "" { lines.append("") }
     if root["bindings"] == nil { lines.insert("bindings:", at: lines.count - 1) }
     guard let start: Int = lines.firstIndex(where: { $0.hasPrefix("bindings:") }) else {

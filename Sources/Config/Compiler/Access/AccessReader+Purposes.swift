@@ -1,4 +1,4 @@
-import ConfigModel
+package import ConfigModel
 
 /// The grants with `as`.
 extension AccessReader {
@@ -52,5 +52,21 @@ extension AccessReader {
       return nil
     }
     return name
+  }
+}
+
+extension Settings {
+  /// Returns the content of access.yaml for one source. With `only`, its name is not the one in configsync.yaml.
+  package func access(appliedBy source: String) -> AccessPolicy? {
+    guard var policy: AccessPolicy = access else { return nil }
+    let ring = AccessPolicy.Grant(
+      prefix: ExactText(ReservedKeys.ring(of: source)), access: .readwrite)
+    for role in teamRoles {
+      let others: [AccessPolicy.Grant] = policy.roles[role, default: []].filter {
+        $0.prefix != ring.prefix
+      }
+      policy.roles[role] = (others + [ring]).sorted { $0.prefix < $1.prefix }
+    }
+    return policy
   }
 }

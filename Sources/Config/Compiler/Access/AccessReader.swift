@@ -17,6 +17,7 @@ struct AccessReader {
   let settings: Settings
   private var policy = AccessPolicy()
   var places = AccessPlaces()
+  private var teamRoles: Set<String> = []
   private var diagnostics: [Diagnostic] = []
   /// Grants and memberships so far.
   private var count = 0
@@ -39,6 +40,7 @@ struct AccessReader {
     else { return }
     reader.read(value)
     (settings.access, settings.accessPlaces) = (reader.policy, reader.places)
+    settings.teamRoles = reader.teamRoles
   }
 
   private init(settings: Settings) { self.settings = settings }
@@ -136,6 +138,9 @@ struct AccessReader {
     }
     var grants: [ExactText: AccessPolicy.Right] = [:]
     for item in items {
+      if item["as"]?.content == .string(RolePurpose.team.rawValue), item["source"] == nil {
+        teamRoles.insert(role.key)
+      }
       for grant in expand(item) {
         grants[grant.prefix] = grants[grant.prefix]?.joined(with: grant.access) ?? grant.access
       }
@@ -174,8 +179,11 @@ struct AccessReader {
       invalid(value.span, "a grant must be a map with 'prefix', and 'access' or 'as'")
       return nil
     }
-    for member in members where !["prefix", "access", "secrets"].contains(member.key) {
-      unknown(member, among: ["access", "as", "prefix", "secrets"])
+    if let source: ConfigValue = value["source"] {
+      invalid(source.span, "'source' requires 'as: team'")
+    }
+    for member in members where !["prefix", "access", "secrets", "source"].contains(member.key) {
+      unknown(member, among: ["access", "as", "prefix", "secrets", "source"])
     }
     guard let prefix = value["prefix"], let access = value["access"] else {
       invalid(value.span, "a grant requires 'prefix', and 'access' or 'as'")

@@ -36,7 +36,7 @@ extension ConfigurationSchema {
                   "enum": ["service", "team"]
                 },
                 "source": {
-                  "description": "With 'as: team': the source that the team may ask for a sync. Default: the name in configsync.yaml.",
+                  "description": "With 'as: team': the source that the team may ask for a sync. Default: the one that applies this file.",
                   "type": "string"
                 },
                 "secrets": {

@@ -102,6 +102,8 @@ public struct Settings: Sendable {
   public internal(set) var freezes: [FreezeWindow] = []
   /// The content of access.yaml; nil if there is none, or if only configsync.yaml was read.
   public internal(set) var access: AccessPolicy?
+  /// The roles with `as: team` and no `source`, which may ask the source that applies them for a sync.
+  var teamRoles: Set<String> = []
   /// The places of the roles and prefixes in access.yaml.
   var accessPlaces = AccessPlaces()
   public internal(set) var maximumValueBytes = 1 << 20

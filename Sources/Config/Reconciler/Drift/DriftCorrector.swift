@@ -42,7 +42,8 @@ struct DriftCorrector {
       found.outdated, Correction(keys: desired, secrets: opened, isRefresh: true), of: head)
     guard freeze == nil else { return report }
     try await correctKeys(Correction(keys: desired, secrets: opened), found, of: head, &report)
-    try await correctAccess(compilation.settings.access, of: head, &report)
+    try await correctAccess(
+      compilation.settings.access(appliedBy: store.actual.source), of: head, &report)
     return report
   }
 

@@ -55,9 +55,10 @@ final class StoreValidator {
     if let error: Diagnostic = await undefinedCheck(in: verdict.compilation) {
       return .invalid([error], given: [])
     }
-    let roles: AccessPlan? = try await access.planAccess(settings.access)
+    let policy: AccessPolicy? = settings.access(appliedBy: store.actual.source)
+    let roles: AccessPlan? = try await access.planAccess(policy)
     if let roles, let error: Diagnostic = try await access.refusal(of: roles, at: settings.place) {
-      return .invalid([error], given: [.access(settings.access, error)])
+      return .invalid([error], given: [.access(policy, error)])
     }
     if !store.hasApplied { try inputs.options.checkItems(store.actual) }
     let types: MarkPlan = try await marks.planMarks(of: keys, settings)

@@ -93,7 +93,9 @@ extension SourceReconciler {
     }
     let actual = ActualState(source: options.name ?? compilation.settings.name)
     let facts = try await source.facts(of: base)
-    let policy = options.scope?.ignoresAccess == true ? nil : compilation.settings.access
+    let policy =
+      options.scope?.ignoresAccess == true
+      ? nil : compilation.settings.access(appliedBy: actual.source)
     let access = AccessPlan(
       from: try await store.access(unlessAt: nil) ?? StoredAccess(), after: AppliedAccess(),
       to: policy)
