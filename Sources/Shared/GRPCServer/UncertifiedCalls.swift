@@ -22,7 +22,11 @@ package enum UncertifiedCalls {
 
   package static let needsIssuer: String =
     "without a client certificate, only the token of a trusted OIDC issuer is accepted"
-  package static let needsRole: String = "the token has no role; bind one in access.yaml"
+  package static let needsToken: String =
+    needsIssuer
+    + ", and the request has none: run 'configsync login' for this endpoint, or pass a token that isn't empty"
+  package static let needsRole: String = "this user has no role; bind one in access.yaml"
+  package static let isLockedOut: String = "this user is locked out"
   package static let needsAuthentication: String =
     "clients without a certificate are admitted only while authentication is enabled"
   package static let metricsRefusal: String = "/metrics needs a client certificate\n"

@@ -92,7 +92,7 @@ def code_of(responses: Iterator[bytes]) -> int:
     try:
         next(responses, None)
     except grpc.RpcError as error:
-        return error.code().value[0]
+        return int(error.code().value[0])
     return OK
 
 

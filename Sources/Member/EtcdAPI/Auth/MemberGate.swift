@@ -26,6 +26,7 @@ package struct MemberGate: UncertifiedGate {
   package func confirm(_ caller: Caller) throws(GRPCStatus) {
     try checkPermissionsExist()
     let auth: AuthState = base.member.store.auth
+    if auth.bars(caller) { throw Self.status(.permissionDenied, UncertifiedCalls.isLockedOut) }
     do throws(StoreError) { _ = try auth.rights(of: caller) } catch { throw GRPCStatus(error) }
     guard !auth.roles(of: caller).isEmpty else {
       throw Self.status(.permissionDenied, UncertifiedCalls.needsRole)
@@ -42,7 +43,7 @@ package struct MemberGate: UncertifiedGate {
 
   private func caller(of session: Session) async throws(GRPCStatus) -> Caller {
     guard let token: String = session.token, !token.isEmpty else {
-      throw Self.status(.callerUnknown, UncertifiedCalls.needsIssuer)
+      throw Self.status(.callerUnknown, UncertifiedCalls.needsToken)
     }
     let caller: Caller?
     do throws(TokenRefusal) {

@@ -16,7 +16,7 @@ extension UncertifiedGate {
     } catch  where error.isRefusal || error.code == .invalidArgument {
       // After any other status, etcd's clients would log in again at once.
       var failure = GRPCStatus(AuthError.authenticationFailed)
-      failure.detail = error.detail
+      failure.detail = isToken ? error.detail : UncertifiedCalls.needsIssuer
       throw failure
     }
     var response = Etcdserverpb_AuthenticateResponse()

@@ -48,7 +48,10 @@ struct UncertifiedCallers: UncertifiedGate {
   private func permit(for credential: Credential) async throws(GRPCStatus) -> Permit {
     let permit: Permit = try await decidedPermit(for: credential)
     guard credential != .none else {
-      throw GRPCStatus(AuthError.callerUnknown).with(detail: UncertifiedCalls.needsIssuer)
+      throw GRPCStatus(AuthError.callerUnknown).with(detail: UncertifiedCalls.needsToken)
+    }
+    guard permit.response.refusal != .denied else {
+      throw Self.denial.with(detail: UncertifiedCalls.isLockedOut + ", or has lost its roles")
     }
     try permit.checkCaller()
     // Neither etcd nor 0.14.0 says this, so in front of those, certificates stay required.
