@@ -47,10 +47,11 @@ struct StatusCommand: AsyncParsableCommand {
       let health: ClusterHealth = try await client.health(depth: .status)
       let report: HealthReport = try await cluster.healthReport(of: health, from: client)
       guard report.hasRecords else { return ClusterStatus(report, lastPolls: [:], events: []) }
+      let records: RecordReader = client.records(health.consistency)
       var status: ClusterStatus = ClusterStatus(
         report, lastPolls: try await client.lastPolls(in: report),
-        events: try await client.records(health.consistency).events(
-          atMost: limit, hidesUnrelated: isText))
+        events: try await isText
+          ? records.relatedEvents(atMost: limit) : records.events(atMost: limit))
       if !report.relays.isEmpty { status.relays = report.relays }
       status.consumers = status.consumers.map(selected)
       return status

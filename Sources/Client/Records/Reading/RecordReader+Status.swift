@@ -83,22 +83,33 @@ extension RecordReader {
 
   /// Returns the latest events of all sources, latest first. A record that was written several times
   /// yields one event, for its last write.
-  ///
-  /// - Parameter hidesUnrelated: true to leave out the commits that don't concern their source.
-  package func events(atMost limit: Int, hidesUnrelated: Bool = false) async throws
-    -> [RecordedEvent]
-  {
+  package func events(atMost limit: Int) async throws -> [RecordedEvent] {
+    try await eventRecords(atMost: limit).compactMap(RecordedEvent.init)
+  }
+
+  /// Does the same without the commits that don't concern their source. It returns fewer events rather than read
+  /// past more than `skippedEvents` of those, since a quiet source may have any number.
+  package func relatedEvents(atMost limit: Int) async throws -> [RecordedEvent] {
+    guard limit > 0 else { return [] }
+    var records: [SourceRecord] = try await eventRecords(atMost: limit)
+    if records.contains(where: \.isUnrelated) {
+      records = try await eventRecords(atMost: limit + Self.skippedEvents)
+    }
+    return records.filter { !$0.isUnrelated }.prefix(limit).compactMap(RecordedEvent.init)
+  }
+
+  private static let skippedEvents: Int = 100
+
+  private func eventRecords(atMost limit: Int) async throws -> [SourceRecord] {
     guard limit > 0 else { return [] }
     // Heads and leases are among the latest records, but are not events.
     let found: [StoredRecord] = try await latest(
       limit, under: ReservedKeys.sources, pageSize: limit + 4
     ) { record in
-      guard record.name?.kind != .access, let decoded: SourceRecord = decode(record),
-        RecordedEvent(decoded) != nil, !(hidesUnrelated && decoded.isUnrelated)
-      else { return nil }
-      return record
+      record.name?.kind == .access
+        ? nil : decode(record).flatMap(RecordedEvent.init).map { _ in record }
     }.values
-    return try await decodeSigned(found).compactMap(RecordedEvent.init)
+    return try await decodeSigned(found)
   }
 }
 
