@@ -16,7 +16,7 @@ import Testing
 
   @Test(arguments: [Deployment.Layout.oneSource, .twoSources, .twoClusters])
   func anEditThatLosesARaceIsCheckedAgain(layout: Deployment.Layout) async throws {
-    let deployment: Deployment = try await Deployment(layout)
+    let deployment = try await Deployment(layout)
     let request = KeyRequest(assignments: [.init(key: "/production/db/a", value: .text("new"))])
     let error = await #expect(throws: OperationError.self) {
       try await deployment.edit(request) {
@@ -31,7 +31,7 @@ import Testing
 
   @Test(arguments: [Deployment.Layout.twoClusters, .currentUnreachable])
   func anotherClusterDoesNotAnswerForTheCurrentOne(layout: Deployment.Layout) async throws {
-    let deployment: Deployment = try await Deployment(layout)
+    let deployment = try await Deployment(layout)
     let outcome: DeliveryOutcome = try await deployment.edit(
       KeyRequest(assignments: [.init(key: "/staging/db/a", value: .text("new"))]))
     #expect(outcome.revision == nil && outcome.message.contains("staging in context stage"))
@@ -42,7 +42,7 @@ import Testing
 
   @Test(arguments: [Deployment.Layout.twoSources, .twoClusters])
   func aCommitThatIsHalfUndoneIsUndoneEverywhere(layout: Deployment.Layout) async throws {
-    let deployment: Deployment = try await Deployment(layout)
+    let deployment = try await Deployment(layout)
     let commit: CommitID = try await deployment.ship(["staging/db", "production/db"], "harmful")
     try await deployment.ship(["production/db"], "old")
     #expect(try await deployment.rollBack(RollbackRequest(.undo(.name(commit.text)))).isLive)
@@ -50,7 +50,7 @@ import Testing
   }
 
   @Test func aKeyThatKeepsItsValueIsNamed() async throws {
-    let deployment: Deployment = try await Deployment(.twoClusters)
+    let deployment = try await Deployment(.twoClusters)
     // The revision that fixes production's error carries a commit of staging.
     try deployment.git.write(["staging/new.yaml": "a: harmful\n"])
     try await deployment.ship(["production/db"], "[typo")
@@ -62,7 +62,7 @@ import Testing
   }
 
   @Test func anErrorOnTheBranchHidesNoDenial() async throws {
-    let deployment: Deployment = try await Deployment(
+    let deployment = try await Deployment(
       .twoClusters, settings: Self.owners + "rollbacks: always")
     let commit: CommitID = try await deployment.ship(["base/api"], "harmful")
     try deployment.git.write(["staging/broken.yaml": "typo: [\n"])
@@ -75,7 +75,7 @@ import Testing
   }
 
   @Test func aReturnWithoutItsClusterStillNeedsConsent() async throws {
-    let deployment: Deployment = try await Deployment(.currentUnreachable)
+    let deployment = try await Deployment(.currentUnreachable)
     let request = RollbackRequest(.restore(.name(try deployment.remoteTip().text)))
     try await deployment.ship(["production/db", "staging/db"], "later")
     let error = await #expect(throws: SharedRollback.self) {
@@ -86,7 +86,7 @@ import Testing
 
   @Test(arguments: split)
   func aReturnToAnEarlierStateNeedsConsentForOtherSources(layout: Deployment.Layout) async throws {
-    let deployment: Deployment = try await Deployment(layout)
+    let deployment = try await Deployment(layout)
     var request = RollbackRequest(.restore(.name(try deployment.remoteTip().text)))
     let tip: CommitID = try await deployment.ship(["base/api", "staging/db"], "later")
     let error = await #expect(throws: SharedRollback.self) {
@@ -106,7 +106,7 @@ import Testing
   func aRollbackIsRefusedIfAnotherSourceWouldDenyItsAuthor(
     layout: Deployment.Layout, isOnCall: Bool
   ) async throws {
-    let deployment: Deployment = try await Deployment(
+    let deployment = try await Deployment(
       layout, settings: Self.owners + (isOnCall ? "onCall: [bo@example.com]" : ""))
     let commit: CommitID = try await deployment.ship(["staging/db", "production/db"], "harmful")
     try deployment.git.run("config", "user.email", "bo@example.com")
@@ -128,7 +128,7 @@ import Testing
   // MARK: - wait
 
   @Test func aWaitCoversTheClustersThatTheCommitConcerns() async throws {
-    let deployment: Deployment = try await Deployment(.twoClusters)
+    let deployment = try await Deployment(.twoClusters)
     try await wait(for: deployment.push(["production/db"], "new"), in: deployment)
     #expect(deployment.notes == "waited for source production")
     try await wait(for: deployment.push(["staging/db"], "new"), in: deployment)
@@ -138,14 +138,14 @@ import Testing
   }
 
   @Test func aWaitNamesASourceThatLacksAnEarlierCommit() async throws {
-    let deployment: Deployment = try await Deployment(.twoClusters)
+    let deployment = try await Deployment(.twoClusters)
     try deployment.push(["staging/db"], "new")
     try await wait(for: deployment.push(["production/db"], "new"), in: deployment)
     #expect(deployment.notes.hasSuffix("are not live yet in source staging in context stage"))
   }
 
   @Test func aWaitFailsIfAnotherClusterRefusesTheCommit() async throws {
-    let deployment: Deployment = try await Deployment(.twoClusters)
+    let deployment = try await Deployment(.twoClusters)
     let commit: CommitID = try deployment.push(["staging/db"], "doubtful")
     _ = try await SourceOperator(deployment.staging.store, clock: .system).reject(
       commit, of: "staging", by: "ola", reason: "no")
@@ -162,7 +162,7 @@ import Testing
   }
 
   @Test func aWaitWithoutACloneNeedsASourceThatTheCommitConcerns() async throws {
-    let deployment: Deployment = try await Deployment(.unreachable)
+    let deployment = try await Deployment(.unreachable)
     try await wait(for: deployment.push(["production/db"], "new"), in: deployment, hasClone: false)
     let error = await #expect(throws: OperationError.self) {
       try await wait(for: deployment.push(["staging/db"], "new"), in: deployment, hasClone: false)
@@ -171,7 +171,7 @@ import Testing
   }
 
   @Test func aWaitNeedsAnUnreachableClusterOnlyForItsKeys() async throws {
-    let deployment: Deployment = try await Deployment(.unreachable)
+    let deployment = try await Deployment(.unreachable)
     try await wait(for: deployment.push(["production/db"], "new"), in: deployment)
     #expect(deployment.notes.contains("context stage is unreachable"))
     let error = await #expect(throws: OperationError.self) {
@@ -185,7 +185,7 @@ import Testing
 
   @Test(arguments: [Deployment.Layout.oneSource, .twoSources, .twoClusters])
   func livePrefixesAreComparedWithoutTheirSecrets(layout: Deployment.Layout) async throws {
-    let deployment: Deployment = try await Deployment(layout)
+    let deployment = try await Deployment(layout)
     _ = try await deployment.prepare(.seal, on: .shared)()
     try deployment.git.run("pull", "-q")
     try await deployment.ship(["staging/db"], "live")
@@ -198,7 +198,7 @@ import Testing
   }
 
   @Test func anUnreachablePrefixIsNotEmpty() async throws {
-    let deployment: Deployment = try await Deployment(.unreachable)
+    let deployment = try await Deployment(.unreachable)
     let error = await #expect(throws: OperationError.self) {
       try await LiveComparison("/production/", "/staging/", in: deployment.group())
     }

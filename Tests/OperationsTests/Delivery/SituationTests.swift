@@ -121,7 +121,7 @@ import Testing
 
   @Test(arguments: table, Deployment.Command.allCases)
   func eachCommandEndsAsTheTableSays(row: Row, command: Deployment.Command) async throws {
-    let deployment: Deployment = try await Deployment(row.layout)
+    let deployment = try await Deployment(row.layout)
     let isOwn: Bool = [.ownKeyBesideSuspension, .ownKeyAfterRejection].contains(row.situation)
     let target: Deployment.Target = isOwn ? .own : .shared
     let run: () async throws -> DeliveryOutcome? = try await deployment.prepare(

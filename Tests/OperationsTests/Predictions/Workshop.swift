@@ -194,7 +194,7 @@ final class Workshop {
 
   /// Returns the rejected commits that a new one would publish.
   func rejections(publishedBy commit: CommitID) async throws -> [ReachedSources.Rejection] {
-    let reach: ReachedSources = try await ReachedSources(
+    let reach = try await ReachedSources(
       of: [source().status], clone: nil, in: ClusterGroup(current: ClusterSession(records: records))
     )
     return try await reach.rejections(publishedBy: commit, in: repository(), cache: cache).found

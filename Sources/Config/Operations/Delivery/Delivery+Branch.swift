@@ -43,7 +43,7 @@ extension Delivery {
         repository: $0.url, branch: $0.name, directory: site.repository.directory.path,
         commit: $0.tip)
     }
-    let reach: ReachedSources = await ReachedSources(
+    let reach = await ReachedSources(
       of: [site.status].compactMap(\.self), or: destination, clone: site.repository, in: group)
     for warning in reach.warnings { tell("warning: " + warning) }
     return reach

@@ -102,7 +102,7 @@ extension StoreWait {
     let destination: FollowedFiles? = commit.map {
       FollowedFiles(repository: nil, branch: nil, directory: clone?.directory.path, commit: $0)
     }
-    let reach: ReachedSources = await ReachedSources(
+    let reach = await ReachedSources(
       of: chosen, or: destination, clone: clone, in: group)
     var scope = Scope(reach: reach, local: Array(reach.all.prefix(chosen.count)))
     let cache = CompileCache()

@@ -117,7 +117,7 @@ struct Proposal: Sendable {
   func checkingRejections(
     around stored: StoredSource, in repository: GitRepository, _ cache: CompileCache
   ) async throws -> Proposal {
-    let reach: ReachedSources = await ReachedSources(
+    let reach = await ReachedSources(
       of: [stored.status], clone: repository,
       in: ClusterGroup(current: ClusterSession(records: stored.records)))
     // The planner has checked a rollback against its own source.
