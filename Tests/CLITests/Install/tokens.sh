@@ -122,6 +122,9 @@ start_servers
 cd repository
 offer production v2
 all_use v2
+as_pod has /production/go/version v2
+ETCDCTL_ENDPOINTS=$member prints_exactly v2 etcdctl --cacert "$dir/ca.pem" --user "token:$(<"$work/api.token")" \
+  get /production/go/version --print-value-only
 
 # Each of them is a canary that can stop a rollout.
 echo 'rollout: {folders: ["/production/*/"], steps: [{percent: 100, bake: 1h}]}' >>configsync.yaml
