@@ -62,7 +62,7 @@ struct BootstrapIssuers {
       guard present != earlier[name], present != hashes[name] else { continue }
       throw OperationError(
         .refused,
-        "\(directory.path("common/" + name)) was edited, and --oidc-config would replace it. Copy the edits to your own file and delete that one, or omit the flag"
+        "\(directory.path("common/" + name)) was edited, and --oidc-config would replace it. Move the edits to the file that you pass and delete this copy, or omit the flag"
       )
     }
     for name in names {

@@ -33,7 +33,7 @@ extension EditDelivery {
       let owners: [ReachedSource] = plan.coverage.changed
       return DeliveryOutcome(
         "not confirmed: no source \(isLocal ? "in this cluster" : "that can be reached") is known to publish these keys"
-          + (owners.isEmpty ? "" : "; they are those of " + owners.names)
+          + (owners.isEmpty ? "" : "; they belong to " + owners.names)
           + (handover.pullRequest.map { ". To publish them, merge " + $0 } ?? ""),
         failure: .unknown)
     }

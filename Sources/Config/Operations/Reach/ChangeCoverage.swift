@@ -37,7 +37,7 @@ package struct ChangeCoverage: Sendable {
     guard !uncovered.isEmpty, !reach.all.isEmpty else { return nil }
     let start: String =
       if reach.peerFailure != nil {
-        "the other sources can't be read, so nothing confirms "
+        "the other sources can't be read, so these keys can't be confirmed: "
       } else if reach.group.others.isEmpty || reach.group.isNarrowed {
         "this cluster doesn't publish "
       } else if dependsOnUnreachableCluster {

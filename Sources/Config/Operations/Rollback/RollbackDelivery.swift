@@ -152,7 +152,7 @@ package struct RollbackDelivery {
       throw OperationError(
         .refused,
         "nothing was written, because another source would refuse this rollback, and then every later commit: "
-          + "\(summary(of: decision.denials)). An owner can merge it from --pull-request. "
+          + "\(summary(of: decision.denials)). Use --pull-request, so that an owner can merge it. "
           + RollbackRefusal.emergencyAdvice)
     }
   }
