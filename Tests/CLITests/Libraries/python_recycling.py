@@ -20,6 +20,11 @@ def app(environ, respond):
     respond('200 OK', [])
     return []
 """
+# gunicorn catches a request's exception, but not this one.
+CRASH = """
+import gunicorn.workers.sync
+gunicorn.workers.sync.SyncWorker.{method} = lambda *_: 1 / 0
+"""
 CELERY = """
 import celery, celery.signals, configsync
 live = configsync.follow('/a/', int)
@@ -75,6 +80,13 @@ class Recycling(unittest.TestCase):
         ):
             command = f"gunicorn --bind {{socket}} --timeout 0 {options} service:app"
             self.assertEqual(first_exit(WSGI, command, path), expected, (options, path))
+
+    def test_gunicorn_reports_an_uncaught_exception(self) -> None:
+        """It turns that into `sys.exit`, both before and after the worker has booted."""
+        for options, method in ("", "handle"), ("--preload", "handle"), ("--preload", "load_wsgi"):
+            command = f"gunicorn --bind {{socket}} --timeout 0 {options} service:app"
+            service = WSGI + CRASH.format(method=method)
+            self.assertEqual(first_exit(service, command), "failure", (options, method))
 
     def test_gunicorn_with_a_follower_in_a_thread(self) -> None:
         """The worker is then not on the follower's stack."""

@@ -13,6 +13,8 @@ from ._errors import Unavailable
 # With either option, uWSGI runs the handlers of os.register_at_fork.
 UWSGI_FORK_OPTIONS = ("py-call-uwsgi-fork-hooks", "py-call-osafterfork")
 UWSGI_MEMORY_OPTIONS = ("reload-on-rss", "reload-on-as", "reload-on-uss", "reload-on-pss")
+# The exit code into which gunicorn turns a worker's uncaught exception.
+GUNICORN_CRASHED = -1
 
 
 def check_uwsgi() -> None:
@@ -86,34 +88,32 @@ def start_thread(run: Callable[[], None]) -> None:
         threading.Thread(target=run, name="configsync", daemon=True).start()
 
 
-def loading_gunicorn_worker() -> object | None:
-    """Returns the gunicorn worker that is importing the caller, if there is one."""
-    worker: object = _caller_variable("gunicorn.workers.base", "init_process", "self")
-    return worker
-
-
-def has_failed_to_boot(worker: object | None) -> bool:
-    """Returns True if a worker exits before it has booted. gunicorn swallows that exception."""
-    return bool(getattr(worker, "alive", False)) and not getattr(worker, "booted", True)
-
-
 def _gunicorn_worker() -> Any:  # noqa: ANN401 - It is foreign.
     """Returns the worker in the process that gunicorn's master has forked for it."""
     worker = _caller_variable("gunicorn.arbiter", "spawn_worker", "worker")
     return worker if worker and worker.ppid == os.getppid() else None
 
 
-def on_gunicorn_timeout(receiver: Callable[[], None]) -> None:
-    """Registers a receiver for this worker's timeout. Its exit code doesn't show one."""
+def observe_gunicorn_worker(
+    *, on_timeout: Callable[[], None], on_crash: Callable[[], None]
+) -> None:
+    """Registers receivers for this worker's end. To an exit handler, every end looks clean."""
     if not (worker := _gunicorn_worker()):
         return
-    original = worker.cfg.worker_abort
+    original_abort, original_exit = worker.cfg.worker_abort, worker.cfg.worker_exit
 
     def worker_abort(aborted: object) -> None:
-        receiver()
-        original(aborted)
+        on_timeout()
+        original_abort(aborted)
+
+    def worker_exit(server: object, exiting: object) -> None:
+        has_failed_to_boot = worker.alive and not worker.booted
+        if has_failed_to_boot or getattr(sys.exception(), "code", 0) == GUNICORN_CRASHED:
+            on_crash()
+        original_exit(server, exiting)
 
     worker.cfg.set("worker_abort", worker_abort)
+    worker.cfg.set("worker_exit", worker_exit)
 
 
 def is_forked_by_subprocess() -> bool:

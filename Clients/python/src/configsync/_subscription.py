@@ -13,11 +13,9 @@ from ._servers import (
     caller_frame,
     celery_worker,
     exceeds_celery_memory_limit,
-    has_failed_to_boot,
     is_forked_by_subprocess,
-    loading_gunicorn_worker,
     may_exceed_uwsgi_memory_limit,
-    on_gunicorn_timeout,
+    observe_gunicorn_worker,
     start_thread,
 )
 from ._sockets import disconnect_inherited
@@ -33,9 +31,8 @@ class Subscription:
     def __init__(self, source: Source, *, is_job: bool) -> None:
         self.source = source
         self.is_job = is_job
-        self.worker = loading_gunicorn_worker()
         _open.append(self)
-        on_gunicorn_timeout(_note_timeout)
+        _observe_gunicorn()
         if not is_job:
             start_thread(source.run)
 
@@ -67,7 +64,7 @@ def close_all() -> None:
 
 def _close_all(kind: Exit) -> None:
     for subscription in list(_open):
-        subscription.close("failure" if has_failed_to_boot(subscription.worker) else kind)
+        subscription.close(kind)
 
 
 def _is_worker() -> bool:
@@ -82,8 +79,10 @@ def _clean_exit() -> Exit:
     return "unhealthy" if is_harmed else "planned"
 
 
-def _note_timeout() -> None:
-    _timed_out.add(os.getpid())
+def _observe_gunicorn() -> None:
+    observe_gunicorn_worker(
+        on_timeout=lambda: _timed_out.add(os.getpid()), on_crash=lambda: _close_all("failure")
+    )
 
 
 def _exit_with(status: int) -> Exit:
@@ -131,10 +130,9 @@ def _continue_in_child() -> None:
     _open[:] = [subscription for subscription in _open if not subscription.is_job]
     for subscription in _open:
         subscription.source = subscription.source.for_child()
-        subscription.worker = None
         start_thread(subscription.source.run)
     if _open:
-        on_gunicorn_timeout(_note_timeout)
+        _observe_gunicorn()
 
 
 def _close_at_exit() -> None:
