@@ -52,6 +52,16 @@ class Exits(unittest.TestCase):
             lines = f"os.fork() or os._exit({status})", "os.wait()"
             self.assertEqual(self.sign_offs("fork", *lines), [[kind]])
 
+    def test_a_fork_waits_for_no_relay_during_an_outage(self) -> None:
+        """The fork has not polled yet, so only its crash needs a sign-off."""
+        outage = (
+            "[source] = (each.source for each in configsync._subscription._open)",
+            "source._pause = 1000",
+        )
+        for status, expected in (0, []), (3, [["failure"]]):
+            lines = *outage, f"os.fork() or os._exit({status})", "os.wait()"
+            self.assertEqual(self.sign_offs("fork", *lines), expected)
+
     def test_a_fork_of_subprocess_starts_no_follower(self) -> None:
         """Only with a `preexec_fn` does it run the fork handlers."""
         run = "subprocess.run('true', preexec_fn=lambda: time.sleep(0.5))"

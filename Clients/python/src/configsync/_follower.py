@@ -48,6 +48,7 @@ class Follower:
         self._must_move = False
         # The status of the last response; None if the last request got none.
         self._last_code: int | None = None
+        self._has_polled = False
         self._pid = os.getpid()
         self._closed = threading.Event()
         # Keeps a poll from following the sign-off, which would register the instance again.
@@ -72,25 +73,34 @@ class Follower:
             raise
 
     def run(self) -> None:
-        """Polls until `close`."""
+        """Polls until `close`. A fork continues with its parent's backoff."""
+        if self._is_failing:
+            self._closed.wait(self._pause)
         while not self._is_over:
             self._closed.wait(self._step(math.inf, may_wait=True))
 
     def for_child(self) -> Self:
         """Returns a follower that shares no state with this one, whose greenlet may still run."""
-        return type(self)(copy.copy(self._relays), self._identity, self._versions.for_child())
+        child = type(self)(copy.copy(self._relays), self._identity, self._versions.for_child())
+        child._pause = self._pause
+        return child
 
     def close(self, kind: Exit) -> None:
         """Stops polling, and signs off."""
         with self._sending:
             self._closed.set()
         self._retire()
-        self._sign_off("error" if kind == "failure" else "clean", kind)
+        if kind == "planned" and self._is_failing:
+            # During an outage, a server that forks for each job must not wait after each one.
+            if self._has_polled:
+                self._sign_off("clean", kind, timeout=MIN_RESPONSE_TIMEOUT)
+        else:
+            self._sign_off("error" if kind == "failure" else "clean", kind)
 
     def sign_off_children(self, children: Children) -> None:
         """Signs off for child processes, all within one timeout."""
         # During an outage, the service must not wait for a relay after each batch.
-        if not self._identity or self._pause > MIN_PAUSE:
+        if not self._identity or self._is_failing:
             return
         # With an ETag, the relay also refuses a first poll that this sign-off has overtaken.
         inherited = self._versions.for_child().acknowledgement.headers()
@@ -105,6 +115,10 @@ class Follower:
                 headers, "unknown", "planned" if is_planned else "unhealthy", deadline
             ):
                 return
+
+    @property
+    def _is_failing(self) -> bool:
+        return self._pause > MIN_PAUSE
 
     @property
     def _is_over(self) -> bool:
@@ -216,6 +230,7 @@ class Follower:
             with self._sending:
                 if self._is_over:
                     return True
+                self._has_polled = True
                 self._relays.send(connection, "GET", headers, wait)
             response, body = receive(connection, limit)
         self._last_code = response.status
