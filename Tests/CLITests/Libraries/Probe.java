@@ -60,6 +60,8 @@ public class Probe {
     }
     var gson = new Gson();
     var copy = System.getenv("COPY");
+    var other = System.getenv("OTHER_PREFIX");
+    if (other != null) Configsync.of(other, body -> body).follow();
     var settings = Configsync.of(args[0], body -> gson.fromJson(body, Config.class))
         .onChange((old, next) -> next.show())
         .savedCopy(copy == null ? null : Path.of(copy))

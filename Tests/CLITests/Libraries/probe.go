@@ -76,6 +76,13 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	timeout, _ := time.ParseDuration(os.Getenv("TIMEOUT") + "s")
+	if prefix := os.Getenv("OTHER_PREFIX"); prefix != "" {
+		other, err := configsync.FollowWith(ctx, prefix, configsync.Options[config]{})
+		if err != nil {
+			log.Fatal(err)
+		}
+		defer other.Close()
+	}
 	settings, err := configsync.FollowWith(ctx, os.Args[1], configsync.Options[config]{
 		Check: check, OnChange: show, SavedCopy: os.Getenv("COPY"), StartTimeout: timeout,
 	})

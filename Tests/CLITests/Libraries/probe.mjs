@@ -48,6 +48,7 @@ if (process.argv[2] === 'fake') {
   process.exit();
 }
 process.once('SIGTERM', stop);
+if (process.env.OTHER_PREFIX) await follow(process.env.OTHER_PREFIX, decode);
 const settings = await follow(process.argv[2], decode, {
   onChange: (_, next) => show(next),
   savedCopy: process.env.COPY,

@@ -62,6 +62,8 @@ if sys.argv[1] == "fake":
     use_double()
     sys.exit()
 signal.signal(signal.SIGTERM, stop)
+if other := os.getenv("OTHER_PREFIX"):
+    configsync.follow(other, decode)
 settings = configsync.follow(
     sys.argv[1],
     decode,
