@@ -20,6 +20,7 @@ OUTSIDE = "project"
 CODE_OR_LINK = re.compile(
     r"^ *```.*?^ *```$|`[^`\n]+`|\]\((?!\w+:|/)(?P<path>[^)\s#]+)", re.MULTILINE | re.DOTALL
 )
+FLAG = re.compile(r"(?<= )--[a-z-]+")
 CONTENTS_ROW = re.compile(r"^\| \[([^]]+)\]\(([^)#]+)\)", re.MULTILINE)
 # Internal pages stay out of the search, where they would crowd out the guides.
 UNSEARCHED = ("decisions/", "internals/", f"{OUTSIDE}/CHANGELOG.md")
@@ -84,8 +85,12 @@ def on_files(files: Files, config: MkDocsConfig) -> None:
 
 
 def on_page_content(html: str, **_: object) -> str:
-    """Unescapes the pipes in a table's code spans, as a Git host does."""
-    return re.sub(r"<td>.*?</td>", lambda cell: cell[0].replace("\\|", "|"), html)
+    """Unescapes the pipes in a table's code spans, as a Git host does, and marks their flags."""
+
+    def rewrite(code: re.Match[str]) -> str:
+        return FLAG.sub(r'<span class="flag">\g<0></span>', code[0].replace("\\|", "|"))
+
+    return re.sub(r"<td>.*?</td>", lambda cell: re.sub(r"<code>.*?</code>", rewrite, cell[0]), html)
 
 
 def on_page_markdown(markdown: str, page: Page, **_: object) -> str:
