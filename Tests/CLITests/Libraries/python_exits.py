@@ -20,9 +20,10 @@ if __name__ == '__main__':
 class Exits(unittest.TestCase):
     """A service that starts child processes."""
 
-    def sign_offs(self, method: str, *lines: str) -> list[list[str | None]]:
+    def sign_offs(self, method: str, *lines: str, **headers: str) -> list[list[str | None]]:
         """Runs a service, and returns `Configsync-Exit` of each sign-off of each child."""
         relay = self.enterContext(Stub())
+        relay.publish(1, 1, **headers)
         self.addCleanup(relay.stop)
         script = Path(self.enterContext(tempfile.TemporaryDirectory()), "service.py")
         script.write_text(SERVICE + "".join(f"    {line}\n" for line in lines))
@@ -51,6 +52,11 @@ class Exits(unittest.TestCase):
         for status, kind in (0, "planned"), (3, "failure"):
             lines = f"os.fork() or os._exit({status})", "os.wait()"
             self.assertEqual(self.sign_offs("fork", *lines), [[kind]])
+
+    def test_the_fork_of_a_canary_reports_before_it_works(self) -> None:
+        """Otherwise a value that kills each job at once would pass."""
+        lines = "os.fork() or os.kill(os.getpid(), signal.SIGKILL)", "os.wait()"
+        self.assertEqual(self.sign_offs("fork", *lines, Candidate="true"), [[]])
 
     def test_a_fork_waits_for_no_relay_during_an_outage(self) -> None:
         """The fork has not polled yet, so only its crash needs a sign-off."""

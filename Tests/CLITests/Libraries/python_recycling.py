@@ -22,8 +22,8 @@ def app(environ, respond):
 """
 # gunicorn catches a request's exception, but not this one.
 CRASH = """
-import gunicorn.workers.sync
-gunicorn.workers.sync.SyncWorker.{method} = lambda *_: 1 / 0
+import gunicorn.workers.sync, sys
+gunicorn.workers.sync.SyncWorker.{method} = lambda *_: {effect}
 """
 CELERY = """
 import celery, celery.signals, configsync
@@ -83,10 +83,15 @@ class Recycling(unittest.TestCase):
 
     def test_gunicorn_reports_an_uncaught_exception(self) -> None:
         """It turns that into `sys.exit`, both before and after the worker has booted."""
-        for options, method in ("", "handle"), ("--preload", "handle"), ("--preload", "load_wsgi"):
+        for options, method, effect in (
+            ("", "handle", "1 / 0"),
+            ("", "handle", "sys.exit(1)"),
+            ("--preload", "handle", "1 / 0"),
+            ("--preload", "load_wsgi", "1 / 0"),
+        ):
             command = f"gunicorn --bind {{socket}} --timeout 0 {options} service:app"
-            service = WSGI + CRASH.format(method=method)
-            self.assertEqual(first_exit(service, command), "failure", (options, method))
+            service = WSGI + CRASH.format(method=method, effect=effect)
+            self.assertEqual(first_exit(service, command), "failure", (options, effect))
 
     def test_gunicorn_with_a_follower_in_a_thread(self) -> None:
         """The worker is then not on the follower's stack."""

@@ -18,8 +18,6 @@ hoard: list[bytes] = []
 
 def work() -> None:
     """Handles a request or a task, and logs the version and the PID."""
-    # A new fork of RQ needs this time to report.
-    time.sleep(0.5)
     keys = settings.current
     with Path(os.environ["WORK_LOG"]).open("a") as log:
         print(keys["version"], os.getpid(), file=log)
@@ -32,6 +30,7 @@ def work() -> None:
             time.sleep(3600)
         case "memory":
             hoard.append(b"x" * 150_000_000)
+    time.sleep(0.5)
 
 
 def wsgi(environ: object, respond: Callable[..., object]) -> list[bytes]:

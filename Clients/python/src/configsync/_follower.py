@@ -48,7 +48,7 @@ class Follower:
         self._must_move = False
         # The status of the last response; None if the last request got none.
         self._last_code: int | None = None
-        self._has_polled = False
+        self._polled = threading.Event()
         self._pid = os.getpid()
         self._closed = threading.Event()
         # Keeps a poll from following the sign-off, which would register the instance again.
@@ -85,6 +85,11 @@ class Follower:
         child._pause = self._pause
         return child
 
+    def await_report(self) -> None:
+        """Holds a canary's fork until it has sent a poll. An earlier crash would go unnoticed."""
+        if self.status.is_canary and not self._is_failing:
+            self._polled.wait(MIN_RESPONSE_TIMEOUT)
+
     def close(self, kind: Exit) -> None:
         """Stops polling, and signs off."""
         with self._sending:
@@ -92,7 +97,7 @@ class Follower:
         self._retire()
         if kind == "planned" and self._is_failing:
             # During an outage, a server that forks for each job must not wait after each one.
-            if self._has_polled:
+            if self._polled.is_set():
                 self._sign_off("clean", kind, timeout=MIN_RESPONSE_TIMEOUT)
         else:
             self._sign_off("error" if kind == "failure" else "clean", kind)
@@ -230,8 +235,8 @@ class Follower:
             with self._sending:
                 if self._is_over:
                     return True
-                self._has_polled = True
                 self._relays.send(connection, "GET", headers, wait)
+                self._polled.set()
             response, body = receive(connection, limit)
         self._last_code = response.status
         # The body of another success, such as a proxy's 203, has the keys.

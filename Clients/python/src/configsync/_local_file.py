@@ -52,6 +52,9 @@ class LocalFile:
         child._closed = threading.Event()
         return child
 
+    def await_report(self) -> None:
+        """Does nothing, since a local file has no instances."""
+
     def close(self, kind: Exit) -> None:
         """Stops reloading."""
         self._closed.set()

@@ -9,12 +9,11 @@ from types import FrameType
 from typing import Any
 
 from ._errors import Unavailable
+from ._source import Exit, is_failure
 
 # With either option, uWSGI runs the handlers of os.register_at_fork.
 UWSGI_FORK_OPTIONS = ("py-call-uwsgi-fork-hooks", "py-call-osafterfork")
 UWSGI_MEMORY_OPTIONS = ("reload-on-rss", "reload-on-as", "reload-on-uss", "reload-on-pss")
-# The exit code into which gunicorn turns a worker's uncaught exception.
-GUNICORN_CRASHED = -1
 
 
 def check_uwsgi() -> None:
@@ -78,10 +77,15 @@ def _is_enabled(option: object) -> bool:
     return bool(option)
 
 
+def uses_greenlets() -> bool:
+    """Returns True if gevent has patched threads."""
+    monkey = sys.modules.get("gevent.monkey")
+    return bool(monkey and monkey.is_module_patched("threading"))
+
+
 def start_thread(run: Callable[[], None]) -> None:
     """Runs a function in a daemon thread, or in a greenlet if gevent has patched threads."""
-    monkey = sys.modules.get("gevent.monkey")
-    if monkey and monkey.is_module_patched("threading"):
+    if uses_greenlets():
         # Thread.start would yield in a fork handler, while the event loop is still the parent's.
         _thread.start_new_thread(run, ())
     else:
@@ -94,22 +98,20 @@ def _gunicorn_worker() -> Any:  # noqa: ANN401 - It is foreign.
     return worker if worker and worker.ppid == os.getppid() else None
 
 
-def observe_gunicorn_worker(
-    *, on_timeout: Callable[[], None], on_crash: Callable[[], None]
-) -> None:
-    """Registers receivers for this worker's end. To an exit handler, every end looks clean."""
+def observe_gunicorn_worker(receiver: Callable[[Exit], None]) -> None:
+    """Registers a receiver for this worker's timeout or crash, which no exit handler can see."""
     if not (worker := _gunicorn_worker()):
         return
     original_abort, original_exit = worker.cfg.worker_abort, worker.cfg.worker_exit
 
     def worker_abort(aborted: object) -> None:
-        on_timeout()
+        receiver("unhealthy")
         original_abort(aborted)
 
+    # gunicorn has turned any exception into SystemExit by now.
     def worker_exit(server: object, exiting: object) -> None:
-        has_failed_to_boot = worker.alive and not worker.booted
-        if has_failed_to_boot or getattr(sys.exception(), "code", 0) == GUNICORN_CRASHED:
-            on_crash()
+        if is_failure(sys.exception()) or (worker.alive and not worker.booted):
+            receiver("failure")
         original_exit(server, exiting)
 
     worker.cfg.set("worker_abort", worker_abort)

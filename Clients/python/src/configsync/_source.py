@@ -39,6 +39,9 @@ class Source(Protocol):
     def for_child(self) -> Self:
         """Returns the source with which a forked process continues."""
 
+    def await_report(self) -> None:
+        """Returns once a forked process may do its work. `run` must have started."""
+
     def close(self, kind: Exit) -> None:
         """Stops following, and signs off."""
 

@@ -17,6 +17,7 @@ from ._servers import (
     may_exceed_uwsgi_memory_limit,
     observe_gunicorn_worker,
     start_thread,
+    uses_greenlets,
 )
 from ._sockets import disconnect_inherited
 from ._source import Children, Exit, Source, is_failure
@@ -32,7 +33,7 @@ class Subscription:
         self.source = source
         self.is_job = is_job
         _open.append(self)
-        _observe_gunicorn()
+        observe_gunicorn_worker(_note_harm)
         if not is_job:
             start_thread(source.run)
 
@@ -50,8 +51,8 @@ class Subscription:
 
 
 _open: list[Subscription] = []
-# The PID of the worker that gunicorn has timed out. A forked child inherits this variable.
-_timed_out: set[int] = set()
+# The first sign of harm that gunicorn has seen, by PID, since a forked child inherits this.
+_harm: dict[int, Exit] = {}
 
 
 def close_all() -> None:
@@ -75,14 +76,11 @@ def _is_worker() -> bool:
 def _clean_exit() -> Exit:
     if not _is_worker():
         return None
-    is_harmed = os.getpid() in _timed_out or may_exceed_uwsgi_memory_limit()
-    return "unhealthy" if is_harmed else "planned"
+    return _harm.get(os.getpid(), "unhealthy" if may_exceed_uwsgi_memory_limit() else "planned")
 
 
-def _observe_gunicorn() -> None:
-    observe_gunicorn_worker(
-        on_timeout=lambda: _timed_out.add(os.getpid()), on_crash=lambda: _close_all("failure")
-    )
+def _note_harm(kind: Exit) -> None:
+    _harm.setdefault(os.getpid(), kind)
 
 
 def _exit_with(status: int) -> Exit:
@@ -131,8 +129,11 @@ def _continue_in_child() -> None:
     for subscription in _open:
         subscription.source = subscription.source.for_child()
         start_thread(subscription.source.run)
+        # A greenlet must not yield in a fork handler.
+        if not uses_greenlets():
+            subscription.source.await_report()
     if _open:
-        _observe_gunicorn()
+        observe_gunicorn_worker(_note_harm)
 
 
 def _close_at_exit() -> None:
