@@ -6,7 +6,7 @@ import Testing
 /// A commit to two prefixes of a service whose libraries poll two relays.
 ///
 /// Its servers have workers, and its pods may have a second container. Workers are recycled and scaled, a server is
-/// restarted, one has unhealthy exits on any keys, pods are deployed, and the reconciler fails over.
+/// restarted, one reloads its workers under a memory limit, pods are deployed, and the reconciler fails over.
 struct ServerFleet {
   /// The effect of the candidate on each worker of one program, after a delay within the last bake.
   enum Harm: CaseIterable { case crash, kill, unhealthyExit }
@@ -152,7 +152,7 @@ struct ServerFleet {
       try stop(server: Int(number(in: 0...Int64(servers.count - 1))))
     }
     // Under a memory limit, uWSGI can't tell a reload from that limit.
-    if now == restartTime + 2 * Self.tick, harm != nil || servers[0].recycling == 0 {
+    if now == restartTime + 2 * Self.tick {
       for worker in servers[0].workers.prefix(harm == nil ? .max : 1) {
         try end(worker, of: 0, as: .clean, exit: .unhealthy)
       }
