@@ -34,7 +34,7 @@ public struct JsonnetEvaluator {
     }
     let together = programs.indices.filter { index in
       results[index] == nil
-        && ["extVar", "import"].allSatisfy {
+        && ["import", "extVar"].allSatisfy {
           programs[index].source.firstRange(of: Array($0.utf8)) == nil
         }
     }

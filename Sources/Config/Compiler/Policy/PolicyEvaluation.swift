@@ -54,14 +54,14 @@ struct PolicyArguments: Sendable {
   ///
   /// - Parameter path: the path of the policy's file.
   func call(of path: String) -> (program: [UInt8], sources: [String: [UInt8]]) {
-    var sources: [String: [UInt8]] = [PolicyInput.config: PolicyInput.source(of: config)]
-    // Parsing the keys takes libjsonnet longer than a typical policy does.
+    // libjsonnet reads its standard library again for each import, so the new keys are part of the program. The previous
+    // ones are an import, which is only parsed if the policy reads them.
     let isUnchanged: Bool = config.hasValues(of: previous)
-    if !isUnchanged { sources[PolicyInput.previous] = PolicyInput.source(of: previous) }
-    let second: String = isUnchanged ? PolicyInput.config : PolicyInput.previous
-    let program: String =
-      "(import \(JsonnetEvaluator.quoted(path)))(import '\(PolicyInput.config)', import '\(second)')"
-    return (Array(program.utf8), sources)
+    let second: String = isUnchanged ? "config" : "import '\(PolicyInput.previous)'"
+    let program: [UInt8] =
+      Array("local policy = import \(JsonnetEvaluator.quoted(path)), config = ".utf8)
+      + PolicyInput.source(of: config) + "; policy(config, \(second))".utf8
+    return (program, isUnchanged ? [:] : [PolicyInput.previous: PolicyInput.source(of: previous)])
   }
 }
 

@@ -3,7 +3,6 @@ import Jsonnet
 
 /// The Jsonnet sources that a policy gets as its input.
 enum PolicyInput {
-  static let config = "configsync:config"
   static let previous = "configsync:previous"
   static let program = "configsync:policy"
 
