@@ -27,24 +27,27 @@ extension GitRepository {
     let tracked: [TrackedFile] = try trackedFiles().filter { directory.relative($0.path) != nil }
     let listing = DispatchGroup()
     let untracked = Mutex<Result<[String], GitError>>(.success([]))
+    let statuses = Mutex<[FileStatus?]>([])
     listing.enter()
-    // The directories are scanned while this thread reads `HEAD`.
+    // The disk is scanned while this thread reads `HEAD`.
     Thread.detachNewThread { [self] in
+      var directories = RealDirectories(root: root)
+      statuses.withLock {
+        $0 = tracked.map { directories.lead(to: $0.path) ? FileStatus(path: root + $0.path) : nil }
+      }
       let found = Result { () throws(GitError) in try untrackedPaths(in: root, besides: tracked) }
       untracked.withLock { $0 = found }
       listing.leave()
     }
     // If `HEAD` can't be read, the files only go without IDs.
     let head: SourceTree? = try? tree(of: resolve())
+    listing.wait()
     var files: [SourceTree.File] = []
-    for entry in tracked {
-      let status: FileStatus? =
-        directories.lead(to: entry.path) ? FileStatus(path: root + entry.path) : nil
+    for (entry, status) in zip(tracked, statuses.withLock { $0 }) {
       if let file = try file(for: entry, status: status, head: head, in: root) {
         files.append(file)
       }
     }
-    listing.wait()
     for path in try untracked.withLock({ $0 }).get() {
       if path.hasSuffix("/") {
         files.append(GitRepository.submodule(at: String(path.dropLast())))
