@@ -8,7 +8,11 @@ extension KeySpace {
   package func outdatedSeals(in tree: SourceTree, settings: Settings) -> [Diagnostic] {
     let keyFiles = PublicKeyFiles(in: tree, settings: settings)
     var reported: Set<[String]> = []
-    return items.flatMap { $0.value.secret?.value.secrets ?? [] }.compactMap { secret, span in
+    // Iterating over the items would copy each one.
+    let templates: [SecretTemplate] = items.runs.flatMap { run in
+      run.values.indices.compactMap { run.values[$0].secret }
+    }
+    return templates.flatMap(\.value.secrets).compactMap { secret, span in
       guard case .sealed(let value) = secret,
         let mismatch: SealMismatch = keyFiles.mismatch(of: value, in: span.file),
         reported.insert([span.file, mismatch.message]).inserted

@@ -9,6 +9,8 @@ extension KeyFilter: KeyMatcher {}
 
 /// The keys of a key space that match a filter.
 struct FilteredKeys<Filter: KeyMatcher>: Sendable {
+  private typealias Change = (key: ConfigPath, value: KeySpace.Item?)
+
   let filter: Filter
   let keys: KeySpace
   private let whole: KeySpace
@@ -18,11 +20,19 @@ struct FilteredKeys<Filter: KeyMatcher>: Sendable {
   init(of whole: KeySpace, matching filter: Filter, after earlier: FilteredKeys?) {
     self.filter = filter
     self.whole = whole
-    let start: FilteredKeys? = earlier?.filter == filter ? earlier : nil
-    var changes: [(key: ConfigPath, value: KeySpace.Item?)] = []
-    whole.items.differences(from: (start?.whole ?? .empty).items) { key, _, item in
+    guard let earlier, earlier.filter == filter else {
+      let matches: [[Change]] = whole.items.runs.inParallel { run in
+        run.keys.indices.filter { filter.contains(run.keys[$0]) }.map {
+          (run.keys[$0], run.values[$0])
+        }
+      }
+      keys = KeySpace(items: KeySpace.empty.items.applying(Array(matches.joined())))
+      return
+    }
+    var changes: [Change] = []
+    whole.items.differences(from: earlier.whole.items) { key, _, item in
       if filter.contains(key) { changes.append((key, item)) }
     }
-    keys = KeySpace(items: (start?.keys ?? .empty).items.applying(changes))
+    keys = KeySpace(items: earlier.keys.items.applying(changes))
   }
 }
