@@ -18,6 +18,9 @@ hoard: list[bytes] = []
 
 def work() -> None:
     """Handles a request or a task, and logs the version and the PID."""
+    # A fork of RQ takes effect at once, which tests that it has reported by then.
+    if "rq" not in sys.modules:
+        time.sleep(0.5)
     keys = settings.current
     with Path(os.environ["WORK_LOG"]).open("a") as log:
         print(keys["version"], os.getpid(), file=log)
@@ -30,7 +33,6 @@ def work() -> None:
             time.sleep(3600)
         case "memory":
             hoard.append(b"x" * 150_000_000)
-    time.sleep(0.5)
 
 
 def wsgi(environ: object, respond: Callable[..., object]) -> list[bytes]:

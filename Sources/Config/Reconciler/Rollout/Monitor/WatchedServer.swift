@@ -26,13 +26,15 @@ struct WatchedServer: Sendable {
   private(set) var isCanary: Bool = false
   private var own: Set<Int64> = []
   private var workers: Set<Int64> = []
-  /// The replacements that a reload may still explain: one for each worker that the server had before the rollout.
-  private var reloadable: Int?
+  /// The workers from before the rollout, each of which a reload may replace once.
+  private var veterans: Set<Int64>?
+  /// The number of those that were recycled. A reload may replace their successors instead.
+  private var recycledVeterans: Int = 0
   /// The number of workers at which none is waiting for its replacement.
   private var fullSize: Int = 0
   private var departed: [Int64] = []
-  /// The number of workers that have reported an unhealthy exit, and have not been replaced.
-  private var unhealthy: Int = 0
+  /// The workers that have reported an unhealthy exit, and have not been replaced.
+  private var unhealthy: [Int64] = []
   /// True if the server's exit has been counted, although some of its workers still run.
   private var hasEnded: Bool = false
   /// True if a worker has reported an unhealthy exit in the last observation.
@@ -43,7 +45,7 @@ struct WatchedServer: Sendable {
   init(_ first: CanaryCensus.Instance, isNew: Bool) {
     sample = first
     self.isNew = isNew
-    reloadable = isNew ? 0 : nil
+    veterans = isNew ? [] : nil
   }
 
   /// Notes the server's running processes, and returns its new exits.
@@ -59,14 +61,14 @@ struct WatchedServer: Sendable {
     let gone: Set<Int64> = exchange(
       &workers, with: Set(processes.filter(\.isWorker).map(\.reporter))
     ).subtracting(workers)
-    reloadable = reloadable ?? workers.count
+    veterans = veterans ?? workers
     var exits: [Exit] = replacedWorkers(after: gone, in: group)
     if !own.isEmpty { hasEnded = false }
     let hasLostOwn: Bool = own.isEmpty && !formerOwn.isEmpty
     guard !hasEnded, hasLostOwn || processes.isEmpty else { return exits }
     hasEnded = true
     var last: Exit = exit(isNew: isNew)
-    if unhealthy == 0 { last.unexplained = hasLostOwn ? formerOwn : gone }
+    if unhealthy.isEmpty { last.unexplained = hasLostOwn ? formerOwn : gone }
     exits.append(last)
     return exits
   }
@@ -75,21 +77,29 @@ struct WatchedServer: Sendable {
     -> [Exit]
   {
     let all: [Int64] = departed + gone.sorted()
-    let reported: Int = all.count(where: group.unhealthyExits.contains)
+    let reported: [Int64] = all.filter(group.unhealthyExits.contains)
     departed = all.filter { !group.plannedExits.contains($0) && !group.unhealthyExits.contains($0) }
       .suffix(Self.departureLimit)
-    isShaken = reported > 0
-    fullSize = max(workers.count, fullSize - all.count(where: group.plannedExits.contains))
+    isShaken = !reported.isEmpty
+    let planned: [Int64] = all.filter(group.plannedExits.contains)
+    fullSize = max(workers.count, fullSize - planned.count)
+    recycledVeterans += veterans?.intersection(planned).count ?? 0
     unhealthy += reported
-    let replaced: Int = max(0, unhealthy - (fullSize - workers.count))
-    let excused: Int = reloadable ?? 0
-    unhealthy -= replaced
-    reloadable = max(0, excused - replaced)
-    return (0..<replaced).map { index in
-      var result: Exit = exit(isNew: index >= excused)
+    let replaced: [Int64] = unhealthy.dropLast(fullSize - workers.count)
+    unhealthy.removeFirst(replaced.count)
+    return replaced.map { worker in
+      var result: Exit = exit(isNew: !excuse(worker))
       result.isUnhealthy = true
       return result
     }
+  }
+
+  /// Returns true if a reload may explain a worker's replacement.
+  private mutating func excuse(_ worker: Int64) -> Bool {
+    if veterans?.contains(worker) == true { return true }
+    guard recycledVeterans > 0 else { return false }
+    recycledVeterans -= 1
+    return true
   }
 
   private func exit(isNew: Bool) -> Exit {
