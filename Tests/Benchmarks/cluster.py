@@ -19,8 +19,8 @@ def release_product(name: str, package: str = ROOT) -> str:
     return os.path.join(subprocess.check_output(command, cwd=package, text=True).strip(), name)
 
 
-# CONFIGSYNC_PROGRAM names another build, to be compared with the current one.
-PROGRAM = os.environ.get("CONFIGSYNC_PROGRAM") or release_product("configsync")
+# TESTED_PROGRAM names another build, to be compared with the current one.
+PROGRAM = os.environ.get("TESTED_PROGRAM") or release_product("configsync")
 
 
 def free_ports(count: int) -> list[int]:

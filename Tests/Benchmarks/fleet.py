@@ -3,7 +3,7 @@
 
 usage: fleet.py [--connections N] [--rounds N] [--only PART,...]
 
-Exits with 1 if a target is missed. CONFIGSYNC_PROGRAM names another build.
+Exits with 1 if a target is missed. TESTED_PROGRAM names another build.
 """
 
 import argparse
