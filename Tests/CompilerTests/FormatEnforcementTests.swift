@@ -64,7 +64,7 @@ struct FormatEnforcementTests {
     let check: DeferredCheck = try #require(
       compiled(secret, schema: schema, enforcing: true).deferredChecks.first)
     let found: [String] = ["https://db", "db"].map { text in
-      check.errors(in: check.value.replacingSecrets { _, _ in .string(text) }).summary
+      check.violations(in: check.value.replacingSecrets { _, _ in .string(text) }).summary
     }
     #expect(found == ["", "error schema.format"])
   }

@@ -38,18 +38,16 @@ struct LayerReviewTests {
     "base/api": "replicas: 1", "qa/api": "replicas: 2", "prod/api": "replicas: 3",
   ]
 
-  /// Returns the code and the file of each warning that a commit with some edits gets.
+  /// Returns the code and the file of each warning that a working tree with some edits gets.
   private func warnings(of edits: [String: String?], in layout: Layout) -> [String] {
     var files: [String: String] = Self.files
     for (name, text) in edits { files[name] = text }
     let old: SourceTree = layout.tree(of: Self.files)
     let new: SourceTree = layout.tree(of: files)
     let cache = CompileCache()
-    let history = CommitHistory(by: ["a@b"]) { $0 == 1 ? old : nil }
-    var compilation: Compilation = compile(new, after: history, cache: cache)
-    compilation.diagnostics += ChangeReview.warnings(
-      from: old, to: new, compiledAs: compilation, cache: cache)
-    #expect(compilation.keySpace != nil, "a warning must not refuse the commit")
+    let history = CommitHistory(by: nil) { $0 == 1 ? old : nil }
+    let compilation: Compilation = compile(new, after: history, cache: cache)
+    #expect(compilation.keySpace != nil, "only a commit can give consent")
     let names: [String] = Array(Self.files.keys) + edits.keys
     return compilation.diagnostics(
       reviewing: new, by: TreeReview(of: new, compilation.settings), cache: cache
@@ -127,8 +125,9 @@ struct LayerReviewTests {
         settings: "layers: {prod: [base]}\nfiles: [{match: '**/{conf.d/*,*.conf}', encode: raw}]",
         files: $0.merging(["base/" + base: "v: 1", "prod/other.yaml": "v: 1"]) { $1 })
     }
-    let found: [Diagnostic] = ChangeReview.warnings(
-      from: trees[0], to: trees[1], compiledAs: compileValues(trees[1]), cache: CompileCache())
+    let found: [Diagnostic] = compile(
+      trees[1], after: CommitHistory(by: nil) { $0 == 1 ? trees[0] : nil }
+    ).diagnostics
     #expect(found.summary == (warns ? "warning layer.removed" : ""))
   }
 

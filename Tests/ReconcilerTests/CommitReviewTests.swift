@@ -8,12 +8,12 @@ import Testing
 /// Tests that `validate`, which has no store, and the reconciler come to the same verdicts.
 struct CommitReviewTests {
   private static let authors = ["ada@example.com", "bob@example.com"]
+  /// Only the store's records show which values a rollback may restore.
+  private static let header: String = "apiVersion: configsync/v1\nrollbacks: checked\n"
   /// Settings that a random commit chooses from. The last one can't be read.
   private static let settings = [
-    "apiVersion: configsync/v1\n",
-    "apiVersion: configsync/v1\nowners: {/a/: [ada@example.com]}\n",
-    "apiVersion: configsync/v1\nprune: {maxDeletes: 0}\n",
-    "apiVersion: configsync/v1\nprotect: [/a/x]\n",
+    header, header + "owners: {/a/: [ada@example.com]}\n", header + "prune: {maxDeletes: 0}\n",
+    header + "protect: [/a/x]\n",
     "apiVersion: [\n",
   ]
   private static let files: [String: [String?]] = [

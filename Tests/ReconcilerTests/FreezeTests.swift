@@ -73,7 +73,9 @@ struct FreezeTests {
     var source = ScriptedSource()
     let target = ModelTarget()
     let frozen = "apiVersion: configsync/v1\nfreeze: [{cron: '0 0 * * *', duration: 1h}]\n"
-    let first = source.commit(["a.yaml": "x: 1\n"])
+    let first = source.commit([
+      "configsync.yaml": "apiVersion: configsync/v1\noverwritten: apply\n", "a.yaml": "x: 1\n",
+    ])
     _ = try await reconciler(source, target, at: 60).run(ReconcileOptions())
     // The freeze in a commit's settings holds from the next commit on.
     let second = source.commit(["configsync.yaml": frozen, "a.yaml": "x: 2\n"])

@@ -1,3 +1,4 @@
+import Compiler
 import RecordModel
 import Records
 import Synchronization
@@ -32,7 +33,12 @@ final class GateFixture {
   private(set) var first: CommitID?
   /// The diagnostic codes of the commits that the last run refused.
   private(set) var refused: [CommitID: [DiagnosticCode]] = [:]
+  /// The codes of their errors.
+  private(set) var errors: [CommitID: [DiagnosticCode]] = [:]
+  /// The codes of the warnings that the last run has reported with applied commits.
+  private(set) var warnings: [DiagnosticCode] = []
   private var running: SourceReconciler?
+  private var only: KeyFilter = .all
 
   var clock: ReconcilerClock {
     ReconcilerClock(now: { [time] in time.seconds.withLock { $0 } }, offset: { _, _ in 0 })
@@ -41,7 +47,9 @@ final class GateFixture {
 
   var reconciler: SourceReconciler {
     var reconciler: SourceReconciler =
-      running ?? SourceReconciler(source: source, target: target, clock: clock)
+      running
+      ?? SourceReconciler(
+        source: source, target: target, clock: clock, cache: CompileCache().publishing(only: only))
     reconciler.rollout = rollout
     running = reconciler
     return reconciler
@@ -51,6 +59,16 @@ final class GateFixture {
   init(_ changes: [String: String] = [:]) async throws {
     options.isRepeated = true
     first = commit(files: changes)
+    try await run()
+  }
+
+  /// Applies a first commit with only these files.
+  init(files: [String: String], only: KeyFilter) async throws {
+    self.files = [:]
+    self.only = only
+    options.isRepeated = true
+    options.scope = SourceScope(only: only)
+    first = commit(files: files)
     try await run()
   }
 
@@ -75,11 +93,16 @@ final class GateFixture {
   @discardableResult
   func run() async throws -> ReconcileReport {
     refused = [:]
+    errors = [:]
+    warnings = []
     return try await reconciler.run(
       options,
       finished: { [self] facts, result in
-        if case .refused(let diagnostics, _) = result {
+        switch result {
+        case .refused(let diagnostics, _):
           refused[facts.commit] = diagnostics.map(\.code)
+          errors[facts.commit] = diagnostics.filter { $0.severity == .error }.map(\.code)
+        case .applied(_, let plan): warnings += plan.warnings.map(\.code)
         }
       })
   }

@@ -78,7 +78,9 @@ struct GateTests {
     "apiVersion: configsync/v1\nprefix: /moved\n",
   ])
   func aCommitCannotWeakenItsOwnGate(settings: String) async throws {
-    let gate: GateFixture = try await GateFixture()
+    let gate: GateFixture = try await GateFixture([
+      "configsync.yaml": GateFixture.settings + "overwritten: apply\n"
+    ])
     let weakening: CommitID = gate.commit(files: [
       "configsync.yaml": settings, "production/api.yaml": "v: 1",
     ])

@@ -35,9 +35,9 @@ struct MarkTests {
   }
 
   @Test func marksChangeInTheTransactionOfTheirCommit() async throws {
-    try await apply("v: '1.10'\nn: 1\ncodes: {0: ok, 1: failed}\ngone: 'true'\n")
+    try await apply("v: '1.5'\nn: 1\ncodes: {0: ok, 1: failed}\ngone: 'true'\n")
     #expect(target.marks == ["/a/v": "string", "/a/codes/": "map", "/a/gone": "string"])
-    try await apply("v: 1.10\nn: '1'\ncodes: {0: ok, 2: failed}\n")
+    try await apply("v: 1.5\nn: '1'\ncodes: {0: ok, 2: failed}\n")
     #expect(target.marks == ["/a/n": "string"])
     #expect(target.revision == 3)
     #expect(

@@ -57,8 +57,8 @@ struct RestoreTests {
       .record(of: fixed)
     #expect(record?.credits?.map(\.facts.author.email) == ["grace@b"])
 
+    _ = commit(3, "one")
     _ = commit(4, "one")
-    _ = commit(4, "two")
     #expect(try await run().applied == 2, "later commits are applied one by one")
   }
 

@@ -7,6 +7,7 @@ import Testing
 /// Tests of `rollbacks: exempt`.
 struct RollbackTests {
   private static let exempt: String = "rollbacks: exempt\n"
+  private static let checked: String = "rollbacks: checked\n"
   private static let doubling: String = """
     function(config, previous) [
       {key: key, message: 'more than doubled'} for key in std.objectFields(config)
@@ -48,12 +49,12 @@ struct RollbackTests {
     }
   }
 
-  @Test(arguments: [exempt, "rollbacks: checked\n", ""])
-  func onlyTheSettingExemptsARollback(_ settings: String) async throws {
+  @Test(arguments: [exempt, checked, ""])
+  func onlyTheSettingSubjectsARollbackToPolicies(_ settings: String) async throws {
     var repository: Repository = try await Repository(settings, ["app.yaml": "n: 8"])
     #expect(try await repository.push(["app.yaml": "n: 1"]) == [])
     #expect(try await repository.push(["other.yaml": "m: 1"]) == [])
-    let isExempt: Bool = settings == RollbackTests.exempt
+    let isExempt: Bool = settings != RollbackTests.checked
     #expect(try await repository.push(["app.yaml": "n: 8"]) == (isExempt ? [] : [.policyViolation]))
     #expect(repository.target.content["/app/n"] == (isExempt ? "8" : "1"))
     #expect(
@@ -84,9 +85,10 @@ struct RollbackTests {
   }
 
   @Test func aCommitCantExemptItself() async throws {
-    var repository: Repository = try await Repository("", ["app.yaml": "n: 8"])
+    var repository: Repository = try await Repository(Self.checked, ["app.yaml": "n: 8"])
     #expect(try await repository.push(["app.yaml": "n: 1"]) == [])
-    let settings: String = repository.files["configsync.yaml", default: ""] + RollbackTests.exempt
+    let settings: String = repository.files["configsync.yaml", default: ""].replacing(
+      Self.checked, with: Self.exempt)
     #expect(
       try await repository.push(["app.yaml": "n: 8", "configsync.yaml": settings]) == [
         .policyViolation
@@ -155,7 +157,7 @@ struct RollbackTests {
 
   @Test func theOnCallGroupMayOnlyRestoreLiveValues() async throws {
     var repository = try await Repository(
-      "owners: {/app/: [a@b]}\nonCall: [ola@b]\n", ["app.yaml": "x: 9"])
+      Self.checked + "owners: {/app/: [a@b]}\nonCall: [ola@b]\n", ["app.yaml": "x: 9"])
     let settings: String = try #require(repository.files["configsync.yaml"])
     #expect(try await repository.push(["app.yaml": "x: 2"]) == [])
     #expect(try await repository.push(["app.yaml": "x: 3"]) == [])

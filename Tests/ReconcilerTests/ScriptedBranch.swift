@@ -17,7 +17,7 @@ import Testing
 /// run                               prints each revision and refusal, and the reason to wait
 /// freeze, thaw                      enters or leaves the window "0 0 * * *"
 /// pass, fail NAME                   ends the rollout
-/// reject NAME, suspend, resume, replay, force
+/// reject NAME, release NAME, suspend, resume, replay, force
 /// emergency NAME                    an emergency rollback to the values of this commit
 /// backup, restore, wipe             saves, restores or empties the store
 /// restart                           replaces the reconciler with one that remembers nothing
@@ -69,6 +69,8 @@ final class ScriptedBranch {
     case "thaw": time.seconds.withLock { $0 += 7_200 }
     case "pass", "fail": try await endRollout(failing: commit)
     case "reject": try await onCall.reject(#require(commit), of: "default", by: "ada", reason: "no")
+    case "release":
+      #expect(try await onCall.release(#require(commit), of: "default", by: "ada", reason: "ok"))
     case "suspend", "resume", "replay", "force":
       try await onCall.setSuspended(
         verb == "suspend", of: "default", by: "ada", reason: "incident",
@@ -172,7 +174,7 @@ final class ScriptedBranch {
     case .rollout:
       "rollout of "
         + (report.rollout?.commits.map { name($0.commit) } ?? []).joined(separator: ", ")
-    case .failedRollout(let commit): "failed rollout of " + name(commit)
+    case .held(let commit): "held by " + name(commit)
     case .missingRollback(let commit?): "missing revert " + name(commit)
     default: "\(report.waitReason)"
     }

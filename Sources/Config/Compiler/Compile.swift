@@ -15,6 +15,8 @@ public struct Compilation: Sendable {
   public var extent = Extent.whole
   /// The search that decides whether the commit is an exempt rollback; nil if that would change nothing.
   public var rollbackSearch: RollbackSearch?
+  /// True if the mistakes in the secrets that the commit adds refuse it. Only the reconciler can find those.
+  var refusesMistakes: Bool = false
   /// An upper bound of the size of all keys and values; nil if they must be counted, as with references.
   var byteCount: Int?
   /// The keys that could be determined despite errors. They must never be published.
@@ -34,6 +36,12 @@ public struct Compilation: Sendable {
     guard let partialKeys else { return true }
     return isUnknown(key) || undeterminedKeys.contains(key)
       || mayLackKeys && partialKeys[key] == nil
+  }
+
+  /// The files whose errors may hide their keys.
+  package var unreadFiles: [String] {
+    guard keySpace == nil, partialKeys == nil || !unknownPrefixes.isEmpty else { return [] }
+    return diagnostics.filter { $0.severity == .error }.map(\.span.file)
   }
 
   /// The keys whose values are certain. An unparsed layer may override what its keys would inherit.
@@ -75,8 +83,9 @@ public struct Compilation: Sendable {
 public func compile(
   _ tree: SourceTree, after history: CommitHistory = .none, cache: CompileCache = CompileCache()
 ) -> Compilation {
-  compile(tree, after: history, for: cache.only, cache.unfiltered)
-    .restricted(to: cache.only, cache: cache.unfiltered)
+  var compilation: Compilation = compile(tree, after: history, for: cache.only, cache.unfiltered)
+  compilation.limitMistakes()
+  return compilation.restricted(to: cache.only, cache: cache.unfiltered)
 }
 
 /// Returns all keys. Comparisons with earlier commits count only for those that match `only`.
@@ -121,14 +130,7 @@ private func compile(
     compilation.diagnostics += CommitSize.findings(
       own, of: tree, after: last.restricted(to: only, cache: cache), history, cache)
   }
-  let lost: [Diagnostic] = compilation.lostLayers(in: tree, after: history, cache: cache)
-  let findings: [Diagnostic] =
-    [history.renaming(tree, to: settings), history.losingSettings(tree, after: last)]
-    .compactMap(\.self) + history.declassifications(in: keySpace, of: tree, after: last, cache)
-    + lost + settings.freezes.flatMap { $0.errors(given: keySpace) }
-  if !findings.isEmpty {
-    compilation.diagnostics = (compilation.diagnostics + findings).sortedByPlace()
-  }
+  compilation.compare(tree, with: last, history, cache: cache)
   // Another source's declassification refuses nothing here, but has hidden its value in other diagnostics.
   compilation.diagnostics = compilation.diagnostics.withoutQuotedSecrets.filter {
     $0.code != .secretDeclassified || $0.key.map(only.contains) != false
@@ -168,18 +170,37 @@ func compileValues(
 }
 
 extension Compilation {
-  /// Returns the diagnostics about lost layers, and asks for the search that may exempt a rollback from them.
-  fileprivate mutating func lostLayers(
-    in tree: SourceTree, after history: CommitHistory, cache: CompileCache
-  ) -> [Diagnostic] {
+  /// Adds the diagnostics that compare a valid tree with the live one, whatever the settings are.
+  fileprivate mutating func compare(
+    _ tree: SourceTree, with last: CommitHistory.Last, _ history: CommitHistory, cache: CompileCache
+  ) {
+    guard let keySpace else { return }
+    var live: CommitHistory.Last = last
+    if case .nothing = last, !history.isFirst {
+      live = history.last(before: tree, looksBack: true, cache, by: JsonnetDeadline())
+    }
+    let count: Int = diagnostics.count
+    diagnostics +=
+      [history.renaming(tree, to: settings), history.losingSettings(tree, after: last)]
+      .compactMap(\.self) + settings.freezes.flatMap { $0.errors(given: keySpace) }
     // A shallow clone may lack the previous commit. The reconciler always has it.
+    if case .known(let published) = live {
+      let lost: [Diagnostic] = lostLayers(in: tree, after: published, history, cache: cache)
+      diagnostics += history.declassifications(in: keySpace, of: tree, after: live, cache) + lost
+      refuseAddedMistakes(in: tree, after: published, history, cache: cache)
+    }
+    if diagnostics.count != count { diagnostics = diagnostics.sortedByPlace() }
+  }
+
+  /// Returns the diagnostics about lost layers, and asks for the search that may exempt a rollback from them.
+  private mutating func lostLayers(
+    in tree: SourceTree, after live: CommitHistory.Published, _ history: CommitHistory,
+    cache: CompileCache
+  ) -> [Diagnostic] {
     guard !history.allowsPrune, !history.mayLoseLayers, let whole: KeySpace = keySpace,
-      !settings.compositions.isEmpty || !settings.layers.isEmpty,
-      (try? history.tree(1)) != nil,
-      case .known(let last) = history.last(
-        before: tree, looksBack: true, cache, by: JsonnetDeadline()
-      ).restricted(to: settings.only, cache: cache)
+      settings.hasLayers
     else { return [] }
+    let last: CommitHistory.Published = live.restricted(to: settings.only, cache: cache)
     let keySpace: KeySpace = cache.keys(of: whole, matching: settings.only)
     // A working tree has no message that could give consent.
     let found: [Diagnostic] = LostLayers(

@@ -93,6 +93,9 @@ public enum CompilerLimits {
   static let lineNames: Int = 2_000_000
   /// The maximum number of warnings, and of notes, about such a file. Further ones are dropped.
   static let lineWarnings: Int = 50
+  /// The maximum number of mistakes that are compared for one file. It exceeds the number that is reported, so that
+  /// the live ones don't hide a new one. Further ones are dropped.
+  static let mistakesPerFile: Int = 10_000
   /// The maximum number of findings about one file. Further ones are dropped.
   public static let diagnosticsPerFile = 200
 }

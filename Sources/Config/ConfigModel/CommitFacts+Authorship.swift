@@ -40,8 +40,8 @@ extension CommitFacts {
     guard title.utf8.contains(UInt8(ascii: "[")) else { return [] }
     // A revert quotes another commit's title.
     let own: String = title.replacing(/(?:Revert|Roll back to) "(?:.*"|.*)/, with: "")
-    return ["Prune", "Plaintext"].filter { own.lowercased().contains("[allow-\($0.lowercased())]") }
-      .map { Trailer(key: "Configsync-Allow-" + $0, value: "true") }
+    return Waiver.allCases.filter { own.lowercased().contains($0.tag) }
+      .map { Trailer(key: $0.trailer, value: "true") }
   }
 
   private var bodyLines: [Substring] { (body ?? "").split(whereSeparator: \.isNewline) }

@@ -22,6 +22,8 @@ public struct Diagnostic: Hashable, Sendable {
   /// A way to solve the problem.
   public var hint: String?
   public var related: [Related]
+  /// Nil unless adding the finding refuses a commit, while one that is already live doesn't.
+  package var mistake: Mistake?
 
   public init(
     _ code: DiagnosticCode, _ severity: Severity = .error, at span: SourceSpan,
@@ -78,9 +80,11 @@ public enum DiagnosticCode: String, Hashable, Sendable, CaseIterable {
   case textSpace = "text.space"
   case textColon = "text.colon"
   case textConflict = "text.conflict"
+  case textBoolean = "text.boolean"
   case urlMalformed = "url.malformed"
   case numberNotFinite = "number.not-finite"
   case numberZero = "number.leading-zero"
+  case numberLossy = "number.lossy"
   case nullDropped = "null.dropped"
   case rootNotMap = "root.not-map"
   case rootText = "root.text"
@@ -95,6 +99,8 @@ public enum DiagnosticCode: String, Hashable, Sendable, CaseIterable {
   case secretUnchecked = "secret.unchecked"
   case secretDeclassified = "secret.declassified"
   case secretPlaintext = "secret.plaintext"
+  case secretUnsealed = "secret.unsealed"
+  case secretInconsistent = "secret.inconsistent"
   case secretCiphertext = "secret.ciphertext"
   case secretWholeFile = "secret.whole-file"
   case pathInvalid = "path.invalid"
@@ -159,7 +165,9 @@ public enum DiagnosticCode: String, Hashable, Sendable, CaseIterable {
 
 extension DiagnosticCode {
   /// True if the diagnostic points at a secret in plaintext, so that no line of its file may be shown.
-  public var isExposedSecret: Bool { self == .secretDeclassified || self == .secretPlaintext }
+  public var isExposedSecret: Bool {
+    [.secretDeclassified, .secretPlaintext, .secretUnsealed, .secretInconsistent].contains(self)
+  }
 }
 
 extension Sequence<Diagnostic> {

@@ -145,6 +145,14 @@ extension Logger {
       facts["author"] = event.facts.map { "\($0.changeAuthor.name)" }
       facts["subject"] = event.facts.map { "\($0.title)" }
       notice("applied a commit", metadata: facts)
+      for found in event.warnings {
+        warning(
+          "a commit went live with a warning; 'configsync validate' explains it",
+          metadata: [
+            "commit": "\(event.commit?.short ?? "")", "code": "\(found.code.rawValue)",
+            "place": "\(found.span.file):\(found.span.start.line)",
+          ])
+      }
     case .refused:
       facts["finding"] = "\(event.message)"
       facts["author"] = event.facts.map { "\($0.changeAuthor.name)" }

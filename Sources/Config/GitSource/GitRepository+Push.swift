@@ -22,6 +22,12 @@ extension GitRepository {
     }
   }
 
+  /// Asks a remote for its default branch; nil if it has none.
+  package func defaultBranch(of remote: String) async throws -> String? {
+    try await transfer(["ls-remote", "--symref", "--", remote, "HEAD"], to: "reach the remote")
+      .firstMatch(of: #/^ref: refs/heads/(\S+)/#).map { String($0.1) }
+  }
+
   /// Fetches a branch. `HEAD` stands for the remote's default branch.
   ///
   /// - Parameter remote: the default is the branch's upstream.
@@ -29,11 +35,7 @@ extension GitRepository {
     let remote: String =
       try remote ?? self.remote(of: branch == "HEAD" ? defaultBranch ?? "main" : branch)
     var name = String(branch.trimmingPrefix("refs/heads/"))
-    if name == "HEAD" {
-      let head: String = try await transfer(
-        ["ls-remote", "--symref", "--", remote, "HEAD"], to: "reach the remote")
-      name = head.firstMatch(of: #/^ref: refs/heads/(\S+)/#).map { String($0.1) } ?? name
-    }
+    if name == "HEAD" { name = try await defaultBranch(of: remote) ?? name }
     // Any other fetch, such as an editor's, would overwrite FETCH_HEAD.
     let own: String = "refs/configsync/fetch-\(UInt64.random(in: 0 ... .max))"
     defer { _ = gitLine("update-ref", "-d", own) }

@@ -1,3 +1,4 @@
+import Compiler
 package import ConfigModel
 import Foundation
 
@@ -45,13 +46,7 @@ package struct ImportedRepository: Sendable {
     let words = [
       "pass", "pwd", "secret", "token", "credential", "private", "apikey", "_key", "-key", ".key",
     ]
-    if words.contains(where: key.text.lowercased().contains) { return true }
-    let text = String(decoding: value, as: UTF8.self)
-    if text.contains("PRIVATE KEY") || text.contains("AGE-SECRET-KEY-") { return true }
-    return text.components(separatedBy: "://").dropFirst().contains { rest in
-      let address = rest.prefix { $0 != "/" && !$0.isWhitespace }
-      return address.lastIndex(of: "@").map { address[..<$0].contains(":") } == true
-    }
+    return words.contains(where: key.text.lowercased().contains) || UnsealedSecrets.areIn(value)
   }
 
   /// Returns all files.
@@ -62,7 +57,8 @@ package struct ImportedRepository: Sendable {
     let start = prefix.isBare ? "" : prefix == .root ? "/" : prefix.text
     var settings = [
       "apiVersion: configsync/v1", "name: \(Quoting.double(name))", "root: config",
-      "prefix: \(Quoting.double(start))", "nulls: keep",
+      "prefix: \(Quoting.double(start))", "nulls: keep", "schemas: enforce",
+      "formats: enforce", "rollbacks: always",
     ]
     if hasLargeValues || expected?.values.contains(where: { $0.count > 1 << 20 }) == true {
       settings.append("limits: {maxValueBytes: 8MiB}")

@@ -6,7 +6,9 @@ extension Delivery {
   init(
     of subject: Subject, by route: Route, flags: DeliveryOptions, git: GitCredentialOptions,
     cluster: ClusterOptions, form: OutputOptions
-  ) {
+  ) throws {
+    // A cluster that doesn't respond must not block a rollback, but a mistyped name is no outage.
+    if cluster.connection.settings.context?.isEmpty == false { try cluster.checkContext() }
     self.init(of: subject, by: route, in: cluster.group)
     selection.repo = flags.repo
     selection.path = flags.path

@@ -1,6 +1,6 @@
 import Foundation
 
-/// A question that keeps a person from an accident. Scripts can't answer one, so they get a warning and continue.
+/// A question that keeps a person from an accident.
 struct Confirmation {
   let warning: String
   let question: String
@@ -12,14 +12,34 @@ struct Confirmation {
       && [-1, getpgrp()].contains(tcgetpgrp(STDERR_FILENO))
   }
 
-  /// - Throws: `CommandFailure` unless the person at the terminal agrees.
+  /// Asks the person at the terminal. A script gets the warning, and continues.
+  ///
+  /// - Throws: `CommandFailure` unless the person agrees.
   func ask() throws {
     printError("configsync: warning: " + printableLine(warning))
-    // Standard input may be a pipe with a secret.
-    guard Self.canAsk,
-      let terminal: FileHandle = isatty(STDIN_FILENO) == 1
-        ? .standardInput : FileHandle(forReadingAtPath: "/dev/tty")
-    else { return }
+    if let terminal: FileHandle = Self.terminal { try ask(at: terminal) }
+  }
+
+  /// Asks a question that a script has to answer with `--yes`.
+  ///
+  /// - Throws: `CommandFailure` unless the flag is given, or the person at the terminal agrees.
+  func require(yes: Bool) throws {
+    guard !yes else { return }
+    guard let terminal: FileHandle = Self.terminal else {
+      throw CommandFailure(
+        .no, "nothing was changed: \(printableLine(warning)). To confirm, add --yes")
+    }
+    printError("configsync: warning: " + printableLine(warning))
+    try ask(at: terminal)
+  }
+
+  /// Standard input may be a pipe with a secret.
+  private static var terminal: FileHandle? {
+    guard canAsk else { return nil }
+    return isatty(STDIN_FILENO) == 1 ? .standardInput : FileHandle(forReadingAtPath: "/dev/tty")
+  }
+
+  private func ask(at terminal: FileHandle) throws {
     printError(question + "? [y/N]")
     let answer: String = String(decoding: terminal.availableData, as: UTF8.self).lowercased()
     guard ["y", "yes"].contains(answer.trimmingCharacters(in: .whitespacesAndNewlines)) else {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Checkout
+import ConfigSyncClient
 import Daemon
 import Foundation
 import GitSource
@@ -52,10 +53,11 @@ struct ApplyCommand: AsyncParsableCommand {
 
   func run() async throws {
     let plan = try plan.map(PlanFile.read)
-    let source = try repository.open(
+    let opened: GitConfigSource = try repository.open(
       branch: rev ?? "HEAD", for: arguments, trusting: trust.signers)
     let cache = try cache.makeCache()
     var options = try arguments.options()
+    options.keepsBranch = rev == nil
     if let duringFreeze {
       options.freezeOverride = .init(by: cluster.operatorName, reason: duringFreeze)
     }
@@ -64,12 +66,10 @@ struct ApplyCommand: AsyncParsableCommand {
     gate.defersToDaemon = true
     let rollout: Reconciler.RolloutOptions = gate
     let printer = CommitPrinter(
-      repository: source.repository, style: color.style(of: STDERR_FILENO),
+      repository: opened.repository, style: color.style(of: STDERR_FILENO),
       isSilent: form.output == .json)
     let report = try await cluster.withClient { client in
-      try await cluster.confirmBranch(of: source, named: chosen.name, in: client)
-      try await cluster.confirmUnpushedCommit(
-        of: source, at: rev ?? "HEAD", named: chosen.name, in: client)
+      let source: GitConfigSource = try await confirmed(opened, named: chosen.name, in: client)
       ProgressLine.show("reading the repository")
       return try await source.withLatestCommits {
         if duringFreeze != nil, plan == nil {
@@ -105,6 +105,20 @@ struct ApplyCommand: AsyncParsableCommand {
       printError("configsync: " + missingMarkGrant(on: prefix, of: report.source))
     }
     try check(report)
+  }
+
+  /// Asks before an unexpected branch or commit is published.
+  private func confirmed(_ opened: GitConfigSource, named name: String?, in client: ConfigClient)
+    async throws -> GitConfigSource
+  {
+    var source: GitConfigSource = opened
+    source.presumesDefaultBranch = try await cluster.isDefaultBranch(
+      of: opened, named: name, in: client)
+    if rev != nil || source.branch == nil {
+      try await cluster.confirmBranch(of: source, named: name, in: client)
+    }
+    try await cluster.confirmUnpushedCommit(of: source, at: rev ?? "HEAD", named: name, in: client)
+    return source
   }
 
   /// Without a daemon, the search for authors follows the first sync, whose keys are live by then.

@@ -11,7 +11,7 @@ extension ClusterOptions {
   /// The number of waiting commits whose authors are looked up.
   private static let listedCommits: Int = 200
 
-  /// Asks before a source that `--source` names gets the commits of another branch. Without that flag, the
+  /// Asks before a source gets the commits of another branch. Without both `--source` and `--rev`, the
   /// reconciler refuses them.
   func confirmBranch(of source: GitConfigSource, named name: String?, in client: ConfigClient)
     async throws
@@ -28,6 +28,19 @@ extension ClusterOptions {
       warning: "source \(name) of \(label) follows \(current), and this \(effect)",
       question: "Publish these commits"
     ).ask()
+  }
+
+  /// Returns true if a source follows its remote's default branch, and the remote says that this one is checked out.
+  /// A clone that `git clone` didn't make can't know that.
+  func isDefaultBranch(of source: GitConfigSource, named name: String?, in client: ConfigClient)
+    async throws -> Bool
+  {
+    guard let name, source.branch != nil, source.repository.defaultBranch == nil,
+      try await source.otherBranch(than: client.records().status(of: name)?.headRecord?.branch)
+        == "HEAD"
+    else { return false }
+    // If the remote doesn't respond, the run's refusal names the alternatives.
+    return (try? await source.repository.defaultBranch(of: "origin")) == source.branch
   }
 
   /// Asks before other people's commits pass a freeze together with the latest one.

@@ -40,6 +40,14 @@ final class CommitPrinter: Sendable {
     {
       return
     }
+    if case .applied(_, let plan) = result {
+      for warning in plan.warnings.map(repository.directory.qualified) {
+        printError(
+          printableLine(
+            "configsync: warning: \(warning.span.fileAndLine): \(warning.message) [\(warning.code.rawValue)]"
+          ))
+      }
+    }
     if isSilent { return collected.withLock { $0.append(ApplyAnswer.Commit(facts, result)) } }
     let (commit, author) = (facts.commit.short, printableLine(facts.changeAuthor.name))
     let subject = printableLine(facts.title)

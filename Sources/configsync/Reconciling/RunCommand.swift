@@ -139,7 +139,9 @@ struct RunCommand: AsyncParsableCommand {
 
   /// A reconciler must start although the cluster is down, so only the person's refusal is an error.
   private func confirmBranch() async throws {
-    guard let name: String = arguments.name, let local = try? GitRepository(repository.repo) else {
+    guard namesBranch, let name: String = arguments.name,
+      let local = try? GitRepository(repository.repo)
+    else {
       return
     }
     let source = GitConfigSource(local, branch: formerRev ?? rev)
@@ -170,8 +172,10 @@ struct RunCommand: AsyncParsableCommand {
       let file = try single()
       let opened = try repository.open(
         branch: formerRev ?? rev, for: arguments, trusting: trust.signers)
+      var options: ReconcileOptions = try arguments.options()
+      options.keepsBranch = !namesBranch
       var followed = FollowedSource(
-        name: file.sources[0].name, cache: try cache.makeCache(), options: try arguments.options(),
+        name: file.sources[0].name, cache: try cache.makeCache(), options: options,
         secrets: try secrets.settings(), interval: interval.duration,
         stallTimeout: stallTimeout.duration, logger: logger
       ) { opened }
@@ -185,6 +189,8 @@ struct RunCommand: AsyncParsableCommand {
       throw CommandFailure(.unknown, "\(error)")
     }
   }
+
+  private var namesBranch: Bool { formerRev ?? rev != "HEAD" }
 
   private var metricsAddress: String? { listenMetrics.isEmpty ? nil : listenMetrics }
 

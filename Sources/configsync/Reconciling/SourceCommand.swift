@@ -63,6 +63,8 @@ struct SourceCommand: AsyncParsableCommand {
     @Flag(help: "Keep the keys and roles in the store, no longer owned by any source.")
     var keepKeys =
       false
+    @Flag(name: .shortAndLong, help: "Remove it without asking. Required in a script.")
+    var yes: Bool = false
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
@@ -75,7 +77,7 @@ struct SourceCommand: AsyncParsableCommand {
           warning:
             "this deletes the \(keepsKeys ? "" : "keys, roles and ")audit trail of source \(name) from \(cluster.label)",
           question: "Remove the source"
-        ).ask()
+        ).require(yes: yes)
         return try await SourceOperator(EtcdConfigTarget(client), clock: .system)
           .remove(name, keepingKeys: keepsKeys, by: by, reason: reason)
       }

@@ -4,7 +4,6 @@ import Checkout
 import ConfigSyncClient
 import Daemon
 import Foundation
-import GitSource
 import Reconciler
 import RecordModel
 import Records
@@ -29,7 +28,7 @@ struct OperatorOptions: ParsableArguments {
   /// Returns the source that the command acts on.
   ///
   /// - Parameter isNew: true if the source may be unknown, as before its first commit.
-  fileprivate func source(in client: ConfigClient, isNew: Bool) async throws -> String {
+  func source(in client: ConfigClient, isNew: Bool) async throws -> String {
     if isNew { return source ?? OperatorOptions.environmentSource ?? "default" }
     return try await OperatorOptions.existingSource(
       named: source, in: client,
@@ -257,53 +256,5 @@ extension ConfigClient {
     let near: String =
       Spelling.nearest(to: name, among: known).map { " (did you mean '\($0)'?)" } ?? ""
     throw CommandFailure(.unknown, "the store has no source '\(name)'\(near): \(way)")
-  }
-}
-
-struct RejectCommand: AsyncParsableCommand {
-  static let configuration = CommandConfiguration(
-    commandName: "reject", abstract: "Reject a commit so that the reconciler skips it.",
-    discussion: """
-      Later commits are still applied, and include the rejected commit's changes unless they \
-      revert them. If the commit is staged, its rollout fails as with 'rollout abort'.
-
-      Exits with 1 if the commit has already been applied.
-
-      Example:
-        configsync reject 4f9d0c1 --reason 'breaks the load balancer'
-      """)
-
-  @Argument(help: "The full commit ID, or any name that resolves to it in the repository.")
-  var commit: String
-  @OptionGroup var repository: RepositoryOptions
-  @OptionGroup var who: OperatorOptions
-  @Flag(help: "Allow a source that does not exist in the store yet.") var new = false
-  @OptionGroup var form: OutputOptions
-  @OptionGroup(title: "Cluster") var cluster: ClusterOptions
-
-  func run() async throws {
-    let id: CommitID
-    if let whole = CommitID(commit) {
-      id = whole
-    } else {
-      do {
-        id = try repository.open().resolve(commit)
-      } catch let error as GitError {
-        throw CommandFailure(.unknown, "\(error)")
-      }
-    }
-    let name: String = who.name(cluster)
-    let (source, wasStaged): (String, Bool) = try await cluster.withClient { client in
-      let source: String = try await who.source(in: client, isNew: new)
-      let wasStaged: Bool = try await SourceOperator(EtcdConfigTarget(client), clock: .system)
-        .reject(id, of: source, by: name, reason: who.reason)
-      return (source, wasStaged)
-    }
-    try form.show(["source": source, "commit": id.text, "by": name]) {
-      print("commit \(id.short) is rejected, and source \(source) will skip it")
-      if wasStaged {
-        print("its rollout is aborted; later commits are held until one reverts or fixes it")
-      }
-    }
   }
 }

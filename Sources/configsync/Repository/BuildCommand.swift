@@ -48,7 +48,11 @@ struct BuildCommand: AsyncParsableCommand {
       try await JudgedTree(at: repository.gitName(of: rev), of: repository, cache)
     }
     judged.noteMissingParent()
-    let (tree, compilation) = (judged.tree, judged.compilation)
+    let tree: SourceTree = judged.tree
+    // The keys show what a mistake would do.
+    let compilation: Compilation =
+      judged.compilation.diagnostics.hasOnlyAddedMistakes
+      ? compileValues(tree, cache: cache) : judged.compilation
     guard let keySpace = compilation.keySpace else {
       printError(
         render(compilation, of: tree, in: repository.directory, color.style(of: STDERR_FILENO)))

@@ -151,8 +151,8 @@ extension InitCommand {
       - Return to the inherited value with `configsync unset KEY`. Delete a key with `--delete`.
       - Never write a secret to a file or a command line. A person runs `configsync secret seal KEY`.
       - Before you commit, run `configsync validate --strict` and `configsync test`, and review `configsync diff`.
-      - Don't change schemas, policies, owners or `access.yaml` to make a check pass, and don't add `[allow-prune]` or
-        `[allow-plaintext]` to a commit, unless you are asked to.
+      - Don't change schemas, policies, owners or `access.yaml` to make a check pass, and don't add `[allow-prune]`,
+        `[allow-ambiguous]` or `[allow-plaintext]` to a commit, unless you are asked to.
       - Don't run `put`, `del`, `apply` or any command with `--push`, unless you are asked to. They change live values.
 
       """

@@ -59,7 +59,8 @@ extension RollbackCommand {
     let words: [String?] = [
       "configsync rollback", to == nil ? nil : "--to",
       name?.allSatisfy(\.isNumber) == true ? name : target.short,
-      keepSecrets ? "--keep-secrets" : nil, shared ? "--shared" : nil,
+      restoreSecrets ? "--restore-secrets" : nil, keepSecrets ? "--keep-secrets" : nil,
+      shared ? "--shared" : nil,
       withWaiting ? "--with-waiting" : nil, allowPrune ? "--allow-prune" : nil,
       allowPlaintext ? "--allow-plaintext" : nil, force ? "--force" : nil,
       flags.repo == "." ? nil : "--repo \(flags.repo)",

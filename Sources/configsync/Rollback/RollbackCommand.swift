@@ -39,7 +39,9 @@ struct RollbackCommand: AsyncParsableCommand {
   @Argument(help: "The commit or revision to revert. Default: the latest change.")
   var commit: String?
 
-  @Option(help: "Restore all keys as of this commit, revision or time instead. Newer rules stay.")
+  @Option(
+    help:
+      "Restore all keys as of this commit, revision or time instead. Newer rules and secrets stay.")
   var to: String?
 
   @Flag(
@@ -52,7 +54,10 @@ struct RollbackCommand: AsyncParsableCommand {
   @Flag(help: "Allow the commit to turn secrets into plaintext.")
   var allowPlaintext: Bool = false
 
-  @Flag(help: "With --to: leave the secrets that were replaced since as they are.")
+  @Flag(help: "With --to: also bring back the secrets that were replaced since.")
+  var restoreSecrets: Bool = false
+
+  @Flag(help: "With --to: refuse if a secret that was removed since would return.")
   var keepSecrets: Bool = false
 
   @Flag(help: "With --to: allow changes to other sources' keys, such as those of a shared layer.")
@@ -100,6 +105,10 @@ struct RollbackCommand: AsyncParsableCommand {
       throw ValidationError("specify a commit to revert, or a commit to restore with --to")
     }
     if keepSecrets, to == nil { throw ValidationError("--keep-secrets requires --to") }
+    if restoreSecrets, to == nil || keepSecrets {
+      throw ValidationError(
+        "--restore-secrets requires --to, and can't be used with --keep-secrets")
+    }
     if shared, to == nil { throw ValidationError("--shared requires --to") }
     guard flags.branch == nil || namesDelivery || isAttended else {
       throw ValidationError("--branch requires --push; otherwise, check out the branch instead")
@@ -109,7 +118,7 @@ struct RollbackCommand: AsyncParsableCommand {
   func run() async throws {
     let route: Delivery.Route =
       emergency ? .store : try flags.route() ?? (isAttended ? .remoteIfAny : .currentBranch)
-    let delivery = Delivery(
+    let delivery = try Delivery(
       of: .rollback, by: route, flags: flags, git: git, cluster: cluster, form: form)
     var source: String?
     do {
@@ -156,7 +165,7 @@ struct RollbackCommand: AsyncParsableCommand {
     request.revertsWaiting = withWaiting
     request.allowsPrune = allowPrune
     request.allowsPlaintext = allowPlaintext
-    request.keepsSecrets = keepSecrets
+    request.secrets = restoreSecrets ? .restored : keepSecrets ? .kept : .keptUnlessRemoved
     request.allowsShared = shared
     request.isForced = force
     return request

@@ -56,6 +56,11 @@ struct SecretSealCommand: AsyncParsableCommand {
   @Flag(name: .customLong("print"), help: "Print the sealed value instead of modifying the file.")
   var prints = false
 
+  @Flag(
+    name: .shortAndLong,
+    help: "Seal a first secret into a file of Helm, Spring or Hiera without asking.")
+  var yes: Bool = false
+
   @OptionGroup var options: EditOptions
 
   /// The errors quote no argument, since one may be the secret.
@@ -151,8 +156,8 @@ struct SecretSealCommand: AsyncParsableCommand {
     guard let tool: String = file.otherReader, file.secrets.isEmpty else { return }
     try Confirmation(
       warning:
-        "\(tool) can't decrypt sealed values. While it reads this file, seal them in a layer that only 'compose' lists",
+        "\(tool) can't decrypt sealed values. While it reads this file, seal them in a layer that only 'compose' lists, and declare that as its 'secrets'",
       question: "Is configsync the only reader of this file"
-    ).ask()
+    ).require(yes: yes)
   }
 }

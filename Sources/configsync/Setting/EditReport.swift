@@ -73,12 +73,8 @@ struct EditReport {
   private var warnings: [String] {
     addedWarnings.map { warning in
       let hint: String? =
-        switch edit.unsetKeys.isEmpty ? nil : warning.code {
-        case .composeRemoved?: "the commit is refused unless its title has '[allow-prune]'"
-        case .layerRemoved?:
-          "'validate --strict' fails unless the commit's title has '[allow-prune]', which --allow-prune adds"
-        default: warning.hint
-        }
+        !edit.unsetKeys.isEmpty && warning.code.waiver == .prune
+        ? "the commit is refused unless its title has '\(Waiver.prune.tag)'" : warning.hint
       return "\(text(of: warning.span)): \(warning.message) [\(warning.code.rawValue)]"
         + (hint.map { "; " + $0 } ?? "")
     }

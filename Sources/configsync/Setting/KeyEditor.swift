@@ -7,9 +7,6 @@ import Operations
 
 /// Carries out `set`, `unset` or `secret seal`: in the working tree, or as a commit for the remote.
 struct KeyEditor {
-  /// The guards that `[allow-prune]` waives.
-  private static let pruneCodes: [DiagnosticCode] = [.pruneLimit, .pruneEmpty, .composeRemoved]
-
   let request: KeyRequest
   var message: EditMessage
   var sealer: KeyEdit.Sealer?
@@ -43,7 +40,7 @@ struct KeyEditor {
     printError(
       render(errors, of: edit.tree, in: invalid.directory, options.color.style(of: STDERR_FILENO)))
     let needsConsent: Bool =
-      !edit.unsetKeys.isEmpty && errors.diagnostics.contains { Self.pruneCodes.contains($0.code) }
+      !edit.unsetKeys.isEmpty && errors.diagnostics.contains { $0.code.waiver == .prune }
     return CommandFailure(
       .no,
       "nothing was written, because "
@@ -61,7 +58,7 @@ struct KeyEditor {
   private func publish(by route: Delivery.Route) async throws {
     let editing: EditDelivery = try await EditDelivery(
       request, message: message, sealer: sealer,
-      through: Delivery(
+      through: try Delivery(
         of: .change, by: route, flags: flags, git: options.git, cluster: options.cluster,
         form: options.form), cache: CompileCache(for: .review))
     var plan: EditDelivery.Plan = try await editing.plan()
@@ -102,18 +99,17 @@ struct KeyEditor {
     try InvalidEdit.check(judged.compilation, of: edit, in: repository)
     // A working tree has no message that could give consent, so these guards only warn here.
     let guards: [Diagnostic] = judged.compilation.diagnostics.filter {
-      !edit.unsetKeys.isEmpty && Self.pruneCodes.contains($0.code)
+      !edit.unsetKeys.isEmpty && $0.code.waiver == .prune
     }
-    if !message.allowsPrune {
-      report.addedWarnings.removeAll { warning in
-        warning.code == .layerRemoved && guards.contains { $0.span.file == warning.span.file }
-      }
-      report.addedWarnings += guards
-    }
+    if !message.allowsPrune { report.addedWarnings += guards }
     if !dryRun { try repository.write(files: edit.files, of: edit.tree, replacing: tree) }
     report.printChanges()
-    let consent: String =
-      message.allowsPrune || !guards.isEmpty ? ", with '[allow-prune]' in the title," : ""
+    let waivers: [Waiver?] = [
+      message.allowsPrune || !guards.isEmpty ? .prune : nil,
+      request.allowsPlaintext ? .plaintext : nil,
+    ]
+    let tags: String = waivers.compactMap { $0?.tag }.joined(separator: " ")
+    let consent: String = tags.isEmpty ? "" : ", with '\(tags)' in the title,"
     try report.finish(
       dryRun
         ? "dry run: nothing was changed"

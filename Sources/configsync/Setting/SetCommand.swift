@@ -12,7 +12,7 @@ struct SetCommand: AsyncParsableCommand {
       With --push or --pull-request, the edit becomes a commit on top of the remote's branch instead.
 
       Exits with 1, and writes nothing, if the result is invalid, would change other keys, \
-      or would publish a rejected commit.
+      or has a secret in plaintext.
 
       Examples:
         configsync set staging/orders/timeout 2
@@ -49,6 +49,12 @@ struct SetCommand: AsyncParsableCommand {
       "Give a key its own value even if it inherits the same one, so that the default can change.")
   var pin: Bool = false
 
+  @Flag(
+    help:
+      "Allow a private key, a URL with a password, or a key that is a secret in another environment."
+  )
+  var allowPlaintext: Bool = false
+
   @OptionGroup var options: EditOptions
 
   var request: KeyRequest {
@@ -63,6 +69,7 @@ struct SetCommand: AsyncParsableCommand {
     request.allowsNewKeys = new
     request.replacesReferences = true
     request.pins = pin
+    request.allowsPlaintext = allowPlaintext
     return request
   }
 

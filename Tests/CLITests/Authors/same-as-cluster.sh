@@ -17,7 +17,7 @@ compare() {
     done
   done
   says 0 '{' configsync render --repo . --secret-key "$key" --prefix / --format json
-  configsync source remove "$name" --reason next >/dev/null
+  configsync source remove "$name" --yes --reason next >/dev/null
 }
 
 cat >types.yaml <<'END'

@@ -48,7 +48,11 @@ echo 'pool: 99' >production/api.yaml && commit
 says 1 'predicting the merge into main' configsync plan
 says 0 'in sync' configsync sync --source acme
 typed() { env -u CI script -qec "'$program' $2" /dev/null <<<"$1"; } # ANSWER ARGUMENTS
-says 1 "$CONFIGSYNC_ENDPOINTS follows the branch 'main'" typed n 'apply --source acme'
+says 1 "$CONFIGSYNC_ENDPOINTS follows the branch 'main'" typed n 'apply --source acme --rev draft'
+says 2 'name both with --source and --rev' apply --source acme
+says 1 'add --yes' configsync source remove acme --reason test
+says 2 "'prdo'" env -u CONFIGSYNC_ENDPOINTS "$program" set production/api/pool 3 --push --context prdo
+says 2 "'prdo'" env -u CONFIGSYNC_ENDPOINTS "$program" rollback HEAD --context prdo
 says 1 "$CONFIGSYNC_ENDPOINTS" typed n 'source remove acme --reason test'
 has /production/api/pool 2
 
@@ -59,7 +63,7 @@ logs waiting 'moving house'
 configsync resume --source acme --reason moved >/dev/null
 logs waiting 'not merged into main'
 ends acme 0 TERM
-says 0 "switches it to 'draft'" apply --source acme
+says 0 "switches it to 'draft'" apply --source acme --rev draft
 ends waiting 0
 
 (($(configsync --help | grep -c '^  [a-z]*  ') == 21))

@@ -89,7 +89,7 @@ check_drift_and_removal() {
   etcdctl put .type:/shop/api/port string
   eventually has_marks "$all"
   ends daemon 0 TERM
-  configsync source remove acme --reason 'Moved away.'
+  configsync source remove acme --yes --reason 'Moved away.'
   has_marks ''
 }
 

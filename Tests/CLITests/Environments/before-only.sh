@@ -53,7 +53,7 @@ for name in direct relayed; do eventually has_rendered $name 2; done
 says 0 '2 of 2' configsync wait HEAD --consumers /production/ --at-least 2 --timeout "${PATIENCE:-240}"
 
 # A whole source that 0.13.0 has created, right after `source set`: no revision has the new entries yet.
-says 0 removed configsync source remove acme --reason 'Start again' --keep-keys
+says 0 removed configsync source remove acme --yes --reason 'Start again' --keep-keys
 says 0 '1 applied' previous apply --repo .
 says 0 'next run' configsync source set acme --only /production/ --reason 'Split the source'
 set_replicas 3

@@ -100,7 +100,7 @@ eventually in_second has_authors /staging/ "${staging_authors/Cara/Ada}"
 # Removing staging from the first cluster leaves production alone.
 ends staging 143 TERM
 follow 'name: acme, only: [/production/]'
-says 0 'removed source staging' configsync source remove staging --reason 'Moved to its own cluster'
+says 0 'removed source staging' configsync source remove staging --yes --reason 'Moved to its own cluster'
 same "$(values /staging/)$(values /production/)" "{}$production_values"
 starts production '3 4'
 

@@ -90,7 +90,8 @@ has /production/pay/retries 6
 # Neither direction of a handover declassifies a secret.
 git reset -q --hard HEAD^
 mkdir -p charts/pin
-seal charts/pin/values-production.yaml pin canary-pin
+says 1 "add --yes" seal charts/pin/values-production.yaml pin canary-pin
+seal charts/pin/values-production.yaml pin canary-pin --yes
 publish
 git rm -qr charts/pin
 sed -i 's|^delegate: \[|&/production/pin/, |' configsync.yaml

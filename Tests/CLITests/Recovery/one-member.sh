@@ -42,7 +42,7 @@ has /app/size 1
 
 stop server
 serve_plain --initial-cluster-token restored
-eventually configsync source remove acme --reason 'start over'
+eventually configsync source remove acme --yes --reason 'start over'
 stop server
 member --initial-cluster-token restored
 eventually has /app/size 2

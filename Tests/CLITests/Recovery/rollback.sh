@@ -50,15 +50,15 @@ says 0 pushed configsync rollback --to "$good" --push
 sync
 has /production/api/replicas 3
 
-# Without the setting, the refusal names a way that works.
-sed -i '/^rollbacks:/d' configsync.yaml
+# With checked rollbacks, the refusal names a way that works.
+sed -i 's/^rollbacks:.*/rollbacks: checked/' configsync.yaml
 commit
 replicas 1
 sync
 bad=$(git rev-parse --short=9 HEAD)
 says 1 "'rollbacks: exempt' or 'rollbacks: always' to configsync.yaml, then run 'configsync rollback $bad --source shop'" configsync rollback HEAD
 says 1 '' grep -e --force "$work/commands.log"
-echo 'rollbacks: exempt' >>configsync.yaml
+sed -i 's/^rollbacks:.*/rollbacks: exempt/' configsync.yaml
 commit
 says 1 "commit and push 'rollbacks: exempt'" configsync rollback "$bad" --push
 git push -q
@@ -77,7 +77,7 @@ sync
 
 # A reconciler that follows the remote's HEAD shares its source with a clone on that branch, and no other.
 git -C "$work/origin.git" symbolic-ref HEAD refs/heads/live
-configsync source remove shop --reason 'to start over' >/dev/null
+configsync source remove shop --yes --reason 'to start over' >/dev/null
 configsync apply --repo "$url" >/dev/null
 git clone -q "$url" "$work/second"
 says 0 '' configsync plan --repo "$work/second"

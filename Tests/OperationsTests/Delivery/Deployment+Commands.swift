@@ -99,7 +99,7 @@ extension Deployment {
     let proposal: Proposal = try await Proposal(
       order, requiringSignatures: false, of: source, in: repository,
       CompileCache().publishing(only: order.only)
-    ).checkingRejections(around: source, in: repository, CompileCache())
+    )
     #expect(proposal.changed.map(\.text).contains(request.assignments[0].key))
     for warning in proposal.warnings { note(warning) }
   }

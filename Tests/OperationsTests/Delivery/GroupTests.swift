@@ -18,15 +18,14 @@ import Testing
   func anEditThatLosesARaceIsCheckedAgain(layout: Deployment.Layout) async throws {
     let deployment = try await Deployment(layout)
     let request = KeyRequest(assignments: [.init(key: "/production/db/a", value: .text("new"))])
-    let error = await #expect(throws: OperationError.self) {
-      try await deployment.edit(request) {
-        _ = try await SourceOperator(deployment.staging.store, clock: .system).reject(
-          deployment.push(["staging/db"], "doubtful"), of: deployment.sourceName(of: "staging"),
-          by: "ola", reason: "no")
-      }
+    let outcome: DeliveryOutcome = try await deployment.edit(request) {
+      _ = try await SourceOperator(deployment.staging.store, clock: .system).reject(
+        deployment.push(["staging/db"], "doubtful"), of: deployment.sourceName(of: "staging"),
+        by: "ola", reason: "no")
     }
-    #expect(error?.description.contains("rejected commit") == true)
-    #expect(try deployment.remoteTip().text == deployment.git.run("rev-parse", "HEAD"))
+    #expect(outcome.isLive == (layout != .oneSource), "a rejection holds only its own source")
+    try await deployment.poll()
+    #expect(deployment.value(of: "/staging/db/a") != "doubtful")
   }
 
   @Test(arguments: [Deployment.Layout.twoClusters, .currentUnreachable])

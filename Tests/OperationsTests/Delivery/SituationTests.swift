@@ -64,7 +64,7 @@ import Testing
   private static let ignoresDev = Expectation(
     .pushed(.unknown), saying: "ignoring 'configsync dev'")
   private static let namesOtherKey = Expectation(.offered, saying: "/staging/api/a")
-  private static let namesRejection = Expectation(.refused, saying: "rejected commit")
+  private static let namesRejection = Expectation(.offered, saying: "rejected commit")
 
   static let table: [Row] = [
     Row(situation: .sharedKey, layout: .oneSource, edits: .init(both)),
@@ -100,18 +100,14 @@ import Testing
       situation: .ownKeyBesideSuspension, layout: .unreachable,
       edits: .init(production, saying: "context stage is unreachable")),
     Row(
-      situation: .ownKeyAfterRejection, layout: .oneSource, edits: namesRejection,
+      situation: .ownKeyAfterRejection, layout: .oneSource,
+      edits: .init(.pushed(.refused), saying: "rejected commit"), rollback: .init(production),
       console: namesRejection),
+    Row(situation: .ownKeyAfterRejection, layout: .twoSources, edits: .init(production)),
+    Row(situation: .ownKeyAfterRejection, layout: .twoClusters, edits: .init(production)),
     Row(
-      situation: .ownKeyAfterRejection, layout: .twoSources, edits: namesRejection,
-      rollback: .init(production, saying: "live in source staging"), console: namesRejection),
-    Row(
-      situation: .ownKeyAfterRejection, layout: .twoClusters,
-      edits: .init(.refused, saying: "--push --source staging --context stage"),
-      rollback: .init(production, saying: "live in source staging in context stage")),
-    Row(
-      situation: .ownKeyAfterRejection, layout: .currentUnreachable, edits: namesRejection,
-      rollback: .init(.pushed(.unknown), saying: "live in source staging in context stage")),
+      situation: .ownKeyAfterRejection, layout: .currentUnreachable,
+      edits: .init(.pushed(.unknown), saying: "not confirmed")),
     Row(
       situation: .ownKeyAfterRejection, layout: .unreachable,
       edits: .init(production, saying: "its sources were not checked")),
@@ -151,6 +147,8 @@ import Testing
     #expect(
       expected.text.isEmpty || deployment.notes.contains(expected.text), "\(deployment.notes)")
     #expect(try (deployment.remoteTip() == tip) == [.refused, .offered].contains(ending))
+    try await deployment.poll()
+    #expect(deployment.value(of: "/staging/db/a") != "doubtful")
   }
 
   private func disturbStaging(of deployment: Deployment, in situation: Situation) async throws {

@@ -24,17 +24,13 @@ import Testing
   @Test func neitherCommandPublishesARejectedCommit() async throws {
     let harmful: CommitID = try await shop.ship("web/b", "bad")
     let rejected: CommitID = try await shop.shipRejected("db/a", "wrong", by: "bo")
-    let (_, commit, forecast) = try await shop.preview(setting: "web/a", to: "new")
-    #expect(forecast.carried.map(\.key.text) == ["/db/a"])
-    let errors: [OperationError?] = [
-      try await shop.rejections(publishedBy: commit).first?.refusal,
-      await #expect(throws: OperationError.self) {
-        try await shop.rollback(.undo(.name(harmful.text)))
-      },
-    ]
-    for error in errors { #expect(error?.description.contains(rejected.short) == true) }
-    let (_, fix, replacing) = try await shop.preview(setting: "db/a", to: "right")
-    #expect(try await shop.rejections(publishedBy: fix).isEmpty)
+    let forecast: ChangeForecast = try await shop.preview(setting: "web/a", to: "new").forecast
+    #expect(forecast.carried.isEmpty)
+    #expect(forecast.warnings.first?.contains("until \(rejected.short) by bo") == true)
+    let rollback: RollbackPlanner.Decision = try await shop.rollback(.undo(.name(harmful.text)))
+    #expect(rollback.isIsolated)
+    #expect(rollback.preview.changes?.map(\.key) == ["/web/b"])
+    let (_, _, replacing) = try await shop.preview(setting: "db/a", to: "right")
     #expect(
       replacing.warnings == [
         "this replaces values of commits that are not live yet: \(rejected.short) by bo"
@@ -46,8 +42,10 @@ import Testing
       "access.yaml": "apiVersion: configsync/v1\nroles: {db: [{prefix: /db/, access: read}]}\n"
     ])
     let rejected: CommitID = try await shop.shipRejected("db/a", "old")
-    let commit: CommitID = try await shop.preview(setting: "web/a", to: "new").commit
-    #expect(try await shop.rejections(publishedBy: commit).map(\.commit.commit) == [rejected])
+    let forecast: ChangeForecast = try await shop.preview(setting: "web/a", to: "new").forecast
+    #expect(
+      forecast.warnings.first?.contains("'access.yaml' from the rejected commit \(rejected.short)")
+        == true)
   }
 
   @Test func aSecretInTheSameDocumentConfirmsNothing() async throws {
@@ -80,7 +78,6 @@ import Testing
     try await shop.failRollout()
     let (_, commit, forecast) = try await shop.preview(setting: "web/a", to: "new")
     #expect(forecast.compilation.keySpace != nil)
-    #expect(try await shop.rejections(publishedBy: commit).isEmpty)
     #expect(forecast.warnings.first?.contains("until \(failed.short) by bo") == true)
     try shop.git.run("merge", "-q", "--ff-only", commit.text)
     try await shop.reconcile()

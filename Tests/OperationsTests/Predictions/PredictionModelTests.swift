@@ -128,7 +128,6 @@ private final class PredictionGame {
     let key: String = pick(["web/a", "web/b", "pay/a", "db/a"])
     events.append("set \(key)")
     let (edit, commit, forecast) = try await shop.preview(setting: key, to: newValue())
-    let rejections: Int = try await shop.rejections(publishedBy: commit).count
     let outcome: Outcome = try await outcome {
       try shop.git.run("merge", "-q", "--ff-only", commit.text)
     }
@@ -137,7 +136,7 @@ private final class PredictionGame {
       outcome.isLive == (forecast.compilation.keySpace != nil && !isHeld), "\(forecast.warnings)")
     guard outcome.isLive else { return }
     try #require(Set(["/" + key] + forecast.carried.map(\.key.text)) == outcome.changed)
-    try #require((rejections > 0) == publishesRejected(outcome))
+    try #require(!publishesRejected(outcome))
     try #require(await shop.liveCheck(of: edit) == .live)
   }
 
@@ -160,9 +159,7 @@ private final class PredictionGame {
     try #require(
       status.hasPrefix("success") == passes || hasNewSecret && status.contains("provided that")
         || status.contains("no changes") && outcome.changed.isEmpty, "\(status)")
-    try #require(
-      !outcome.isLive || status.contains("publishes the rejected") == publishesRejected(outcome),
-      "\(status)")
+    try #require(!publishesRejected(outcome), "\(status)")
     if !passes, request == .edit {
       try #require(status.contains("blocked by"), "\(status)")
     }

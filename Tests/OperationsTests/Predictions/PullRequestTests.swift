@@ -181,3 +181,26 @@ import Testing
         unrelated + PlanComment.heading(source: "b") + "\n\n**no keys changed**\n"))
   }
 }
+
+extension PullRequestTests {
+  @Test(arguments: [("Add a zip code", false), ("Add a zip code [allow-ambiguous]", true)])
+  func everyCheckPredictsTheRefusalOfAMistake(title: String, passes: Bool) async throws {
+    let shop = try Workshop()
+    try shop.write("web/b", "0777")
+    try shop.commit("Live before the upgrade")
+    try await shop.reconcile()
+    try shop.git.run("switch", "-qc", "topic")
+    try shop.write("web/a", "01234")
+    try shop.commit(title)
+    let errors: [Diagnostic] = try await shop.validate().compilation.diagnostics.filter {
+      $0.severity == .error
+    }
+    #expect(errors.map(\.span.start.line) == (passes ? [] : [1]))
+    #expect(try await shop.status().hasPrefix(passes ? "success" : "failure"))
+    #expect(try await shop.plan(given: shop.source().facts()).plan.changes.isEmpty != passes)
+    try shop.git.run("switch", "-q", "main")
+    try shop.git.run("merge", "-q", "--no-ff", "--no-edit", "topic")
+    try await shop.reconcile()
+    #expect(shop.store.values()["/web/a"] == (passes ? "1234" : "old"))
+  }
+}

@@ -50,8 +50,8 @@ import Testing
     }
   }
 
-  @Test(arguments: [("web/a", false, false), ("web/a", true, true), ("db/b", false, true)])
-  func onlyTheSourcesOwnChangeOrARevertMayPublishARejectedCommit(
+  @Test(arguments: [("web/a", false, true), ("db/b", true, true), ("db/b", false, false)])
+  func aRejectionBlocksOnlyTheSourcesOwnChangesApartFromReverts(
     key: String, isRevert: Bool, passes: Bool
   ) async throws {
     let shop = try Workshop(only: Self.only)
@@ -61,7 +61,7 @@ import Testing
     try shop.write(key, "old")
     try shop.commit(isRevert ? "Revert\n\nThis reverts commit \(earlier)." : "Proposed")
     let status: String = try await shop.status()
-    #expect(status.contains("the rejected commit") && status.hasPrefix("success") == passes)
+    #expect(status.hasPrefix(passes ? "success" : "failure: blocked by"), "\(status)")
   }
 
   @Test func anUnrelatedCommitIsStillRecorded() async throws {

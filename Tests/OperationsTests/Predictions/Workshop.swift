@@ -192,14 +192,6 @@ final class Workshop {
     return (edit, commit, try #require(forecast))
   }
 
-  /// Returns the rejected commits that a new one would publish.
-  func rejections(publishedBy commit: CommitID) async throws -> [ReachedSources.Rejection] {
-    let reach = try await ReachedSources(
-      of: [source().status], clone: nil, in: ClusterGroup(current: ClusterSession(records: records))
-    )
-    return try await reach.rejections(publishedBy: commit, in: repository(), cache: cache).found
-  }
-
   func liveCheck(of edit: KeyEdit, at revision: Int64? = nil) async throws -> LiveCheck.Result {
     try await LiveCheck(of: edit, for: source().status).run(at: revision) {
       store.items(under: $0, at: $1)

@@ -140,9 +140,10 @@ extension SourceStatus {
     // Undoing several revisions one by one could pass through a state that was rolled back earlier.
     let revisions: [Int64] =
       emergency.undoes ?? Set([emergency.revision + 1, emergency.headRevision]).sorted(by: >)
+    let part: CommitID? = revisions.count == 1 ? emergency.files?.rollbacks.last?.part : nil
     let arguments: [String] =
       (revisions.count != 1 || emergency.lostCommit != nil) && emergency.commit != head?.commit
-      ? ["--to \(emergency.commit.short)"] : revisions.map(String.init)
+      ? ["--to \(emergency.commit.short)"] : part.map { [$0.short] } ?? revisions.map(String.init)
     let commands: String = arguments.map { "'configsync rollback \($0) --source \(name) --push'" }
       .joined(
         separator: " and ")
@@ -158,7 +159,7 @@ extension SourceStatus {
     let remedy: String =
       switch error.flatMap({ DiagnosticCode(rawValue: $0.code) }) {
       case .rolloutHeld:
-        "it only waits behind a failed rollout: "
+        "it only waits behind a rejected commit or a failed rollout: "
           + (error?.hint ?? "see 'configsync rollout status'")
       case .secretUnopened:
         "make the secret available to the reconciler, which retries automatically, or push a commit that fixes or reverts it"

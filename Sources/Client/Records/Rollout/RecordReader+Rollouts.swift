@@ -7,16 +7,20 @@ extension RecordReader {
     return SourceRollouts(of: source, from: try await store.records(matching: query).records)
   }
 
-  /// Returns the latest commit that is held, or else the one that has failed; nil if there is neither.
-  package func latestHeldCommit(of source: String) async throws -> CommitID? {
+  /// Returns the waiting commits that are rejected, or that carry a rejected change.
+  package func heldCommits(of source: String) async throws -> [RefusedCommit] {
     var query: RecordQuery = RecordQuery(prefix: ReservedKeys.refusals(of: source))
     query.minModRevision = try await head(of: source).map { $0.revision + 1 }
     let refusals: [RefusedCommit] = decode(try await all(matching: query)).compactMap(
       RefusedCommit.init)
     let codes: [String] = [DiagnosticCode.rolloutHeld, .commitRejected].map(\.rawValue)
-    let held: [RefusedCommit] = refusals.filter { refusal in
-      refusal.record.findings.contains { codes.contains($0.code) }
+    return refusals.filter { refusal in refusal.record.findings.contains { codes.contains($0.code) }
     }
+  }
+
+  /// Returns the latest commit that is held, or else the one that has failed; nil if there is neither.
+  package func latestHeldCommit(of source: String) async throws -> CommitID? {
+    let held: [RefusedCommit] = try await heldCommits(of: source)
     let parents: Set<CommitID> = Set(held.flatMap(\.record.facts.parents))
     let last: RefusedCommit? = held.filter { !parents.contains($0.record.facts.commit) }
       .max { $0.revision < $1.revision }

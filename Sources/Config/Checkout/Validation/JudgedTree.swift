@@ -47,6 +47,8 @@ package struct JudgedTree {
         }
         return try earlier[ago - 1].map { try repository.tree(of: $0) }
       }
+      // An edit checks its own mistakes, and must not fail for those of other uncommitted changes.
+      if edited != nil { history.waivers = [.ambiguous, .plaintext] }
       history.warnsOfLatestCommit =
         try head.map { !Declassification.isAllowed(by: try repository.facts(of: $0).trailers) }
         ?? false

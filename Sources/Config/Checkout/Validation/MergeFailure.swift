@@ -24,7 +24,7 @@ package enum MergeFailure {
     case .title(let word, _): "with \(word) in the title if squashed"
     case .subject(let word, _): "with \(word) in the commit's subject if squashed"
     case .opener, .unknownOpener: "but squash it only if an owner opened it"
-    case .draft: "but a rebase publishes a draft without 'overwritten: skip'"
+    case .draft: "but a rebase publishes a draft, because of 'overwritten: apply'"
     }
   }
 
@@ -62,7 +62,7 @@ package enum MergeFailure {
     case .draft(let key):
       Self.note(
         "a rebase merge would publish a draft of '\(key.text)' that a later commit overwrites",
-        hint: "squash or merge the pull request, or set 'overwritten: skip'")
+        hint: "squash or merge the pull request, or remove 'overwritten: apply'")
     }
   }
 

@@ -81,13 +81,9 @@ struct MergeMethods: Sendable {
     let isRevert: Bool =
       commits.allSatisfy(\.claimsRevert) || request.title.map(CommitFacts.isRevertTitle) == true
     let word: String? =
-      switch error.code {
-      case .pruneLimit, .pruneEmpty, .composeRemoved: "[allow-prune]"
-      case .secretDeclassified: "[allow-plaintext]"
-      default:
-        isRevert && (only?.title ?? request.title).map(CommitFacts.isRevertTitle) != true
-          ? "Revert" : nil
-      }
+      error.code.waiver?.tag
+      ?? (isRevert && (only?.title ?? request.title).map(CommitFacts.isRevertTitle) != true
+        ? "Revert" : nil)
     if let word, only != nil { return found + [.subject(word, error)] }
     if let word { return found + [.title(word, request.title == nil ? nil : error)] }
     // A revert that its author may not make doesn't pass the refused commits before it.

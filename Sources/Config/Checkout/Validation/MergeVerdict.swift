@@ -17,8 +17,6 @@ package struct MergeVerdict: Sendable {
   package private(set) var isUnrelated: Bool = false
   /// The waiting commit that causes the first error; nil if the pull request does.
   package private(set) var blocker: CommitFacts?
-  /// The rejected commit that the merge would publish, although the pull request is for other sources and is no revert.
-  package private(set) var exposedRejection: CommitFacts?
   /// Empty unless the pull request is valid only if an owner merges it. See `ReconcileOptions.presumedApprovers`.
   package private(set) var presumedApprovers: [CommitID: [String]] = [:]
   /// The files that are live just before the merge; nil if there are none.
@@ -77,7 +75,7 @@ package struct MergeVerdict: Sendable {
       return
     }
     guard compilation.keySpace != nil else { return }
-    try await noteEffects(of: changes, in: prediction, of: merge, by: review)
+    try await noteEffects(of: changes, in: prediction, by: review)
     if review.facts != nil { freeze = try await review.freeze(holding: tip, on: live) }
     // Only a merge commit makes an owner responsible, whatever else the other methods would lose.
     guard merge.isOpen, presumedApprovers.isEmpty else { return }
@@ -122,18 +120,9 @@ package struct MergeVerdict: Sendable {
   }
 
   private mutating func noteEffects(
-    of changes: [KeySpaceDiff.Change], in prediction: CommitReview.Prediction, of merge: TrialMerge,
+    of changes: [KeySpaceDiff.Change], in prediction: CommitReview.Prediction,
     by review: CommitReview
   ) async throws {
-    if prediction.after != prediction.before, !prediction.after.isAhead,
-      let rejected: CommitFacts = try await review.rejectedCommit(
-        publishedBy: merge.repository.tree(of: merge.result),
-        upTo: merge.source.resolve(merge.target.text),
-        after: prediction.before.commit)
-    {
-      surprises.append("publishes the rejected commit \(rejected.shortDescription)")
-      if try await Self.isForOtherSources(merge, by: review) { exposedRejection = rejected }
-    }
     if let key: ConfigPath = try await review.keyThatReturns(in: changes) {
       surprises.append("brings back a rolled-back value of \(key.text)")
     }
@@ -142,22 +131,6 @@ package struct MergeVerdict: Sendable {
     } else if changes.contains(where: { $0.new?.secret != nil }) {
       assumptions.append("the reconciler can open its secrets")
     }
-  }
-
-  /// Returns true if the pull request changes only other sources' configuration. A revert doesn't count, since another
-  /// source's rejection must not block a rollback.
-  private static func isForOtherSources(_ merge: TrialMerge, by review: CommitReview) async throws
-    -> Bool
-  {
-    guard !review.cache.only.isAll, try !merge.leavesSourceAlone(cache: review.cache) else {
-      return false
-    }
-    var concern = SourceConcern(of: review)
-    concern.ignoredErrors = signatureCodes
-    concern.countsRejections = false
-    return try await !concern.includes(
-      merge.source.resolve(merge.result.text), since: merge.source.resolve(merge.target.text))
-      && !merge.commits().contains { !$0.claimedReverts.isEmpty }
   }
 
   /// Predicts the merge. If `owners` denies a bot's commits, an owner is presumed to merge them.
@@ -205,7 +178,7 @@ package struct MergeVerdict: Sendable {
     ).changes
   }
 
-  /// Returns false if the merge publishes settings or permissions, such as those of a rejected commit.
+  /// Returns false if the merge publishes settings or permissions, such as those of a waiting commit.
   private static func keepsRules(in prediction: CommitReview.Prediction, of history: FileHistory)
     async throws -> Bool
   {

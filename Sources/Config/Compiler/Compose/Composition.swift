@@ -24,6 +24,8 @@ struct Composition: Sendable {
   var rows: [Row]
   /// Nil if the files merge as directory layers do.
   var convention: Convention?
+  /// The layer that gets new secrets, and never a plain value; nil if none is declared.
+  var secrets: PathTemplate?
   var span: SourceSpan
 }
 
@@ -35,6 +37,14 @@ extension Settings {
     guard !compositions.isEmpty else { return nil }
     let path: [ArraySlice<UInt8>] = PathTemplate.split(name)
     return compositions.first { $0.layers.contains { $0.template.values(matching: path) != nil } }
+  }
+
+  /// Returns true if an entry of `compose` declares a file as its layer for secrets.
+  func isSecretsLayer(_ path: String) -> Bool {
+    guard let name: String = PublishingRules(settings: self).name(ofPath: path) else {
+      return false
+    }
+    return compositions.contains { $0.secrets?.values(matching: PathTemplate.split(name)) != nil }
   }
 
   /// Returns the path in the repository of a name that is relative to `root`.

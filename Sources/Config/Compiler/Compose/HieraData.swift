@@ -21,11 +21,12 @@ enum HieraData {
         "Hiera's lookup_options are not applied: each name gets the first value found",
         hint: "write the whole value in the highest layer that sets it")
     }
-    found += interpolations(in: file).prefix(CompilerLimits.lineWarnings).map { place in
+    found += interpolations(in: file).prefix(CompilerLimits.mistakesPerFile).map { place, text in
       Diagnostic(
         .composeUnsupported, .warning, at: place,
         "Hiera's interpolation is not applied: '%{...}' is published as written",
-        hint: "write the value, or a reference such as ${./name}")
+        hint: "write the value, or a reference such as ${./name}"
+      ).asMistake(text.split(separator: "%").dropFirst().map { $0.prefix { $0 != "}" } }.joined())
     }
     return found
   }
@@ -34,13 +35,13 @@ enum HieraData {
     text.contains(byte: UInt8(ascii: "%")) && text.contains("%{")
   }
 
-  private static func interpolations(in value: ConfigValue) -> [SourceSpan] {
+  private static func interpolations(in value: ConfigValue) -> [(SourceSpan, String)] {
     switch value.content {
-    case .string(let text): isInterpolated(text) ? [value.span] : []
+    case .string(let text): isInterpolated(text) ? [(value.span, text)] : []
     case .sequence(let items): items.flatMap(interpolations)
     default:
       value.members.flatMap {
-        (isInterpolated($0.key) ? [$0.keySpan] : []) + interpolations(in: $0.value)
+        (isInterpolated($0.key) ? [($0.keySpan, $0.key)] : []) + interpolations(in: $0.value)
       }
     }
   }

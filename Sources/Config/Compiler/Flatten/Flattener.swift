@@ -66,6 +66,7 @@ struct Flattener {
   static func flatten(_ document: Document, _ settings: Settings) -> CompiledFile {
     var flattener = Flattener(document: document, settings: settings)
     flattener.flatten()
+    flattener.result.warnings += document.slips
     return flattener.result
   }
 
@@ -102,7 +103,6 @@ struct Flattener {
 
   private mutating func flatten() {
     let place = SourceSpan(file: document.file)
-    result.warnings = document.slips
     guard !document.isUnwritten, isWithinLimits(document.path, at: place) else { return }
     guard case .value(let value) = document.content else {
       if case .raw(let bytes) = document.content { publish(document.path, bytes, .text, place) }

@@ -27,8 +27,7 @@ struct CompiledState: Sendable {
 
   var compilation: Compilation {
     let diagnostics = schemas.diagnostics.sortedByPlace()
-    // Each deferred check has a note. Without one, the units need no look.
-    let hasDeferred = diagnostics.contains { $0.code == .secretUnchecked }
+    let hasDeferred: Bool = schemas.deferredCount > 0
     return Compilation(
       settings: settings, keySpace: KeySpace(items: keys.items), diagnostics: diagnostics,
       fileCount: fileCount,
@@ -109,6 +108,7 @@ struct SchemaUses: Sendable {
   /// The `$id` of each schema; nil until a schema is looked for by its `$id`.
   var identifiers: SchemaIdentifiers?
   private(set) var steps = 0
+  private(set) var deferredCount: Int = 0
 
   var all: [LoadedSchema] { uses.values.map(\.schema) }
 
@@ -135,6 +135,7 @@ struct SchemaUses: Sendable {
 
   private mutating func count(_ check: DocumentCheck, by one: Int) {
     steps += one * check.steps
+    deferredCount += one * check.deferred.count
     for schema in check.schemas {
       let old = uses[schema.path]?.count ?? 0
       uses[schema.path] = old + one > 0 ? Use(schema: schema, count: old + one) : nil

@@ -114,6 +114,10 @@ final class JsonnetStage {
         value.diagnostics =
           value.value == nil ? [RefusedFunction.failure(refusal)] : value.diagnostics + [refusal]
       }
+      if let output: ConfigValue = value.value {
+        value.diagnostics += LossyNumbers.warnings(
+          in: output, madeFrom: paths.compactMap { sources.texts[$0] })
+      }
       values[ConfigPath(escaped: program.name)] = value
       // A result that depends on the machine is not reused.
       if let key, result.isLasting, !value.diagnostics.isUnread { remember(value, key, result) }

@@ -34,7 +34,7 @@ extension KeyEdit {
       )
     }
     let slots: [KeySlot] = try SlotSearch(explainer: explainer).slots(
-      for: key, definedIn: definition?.span.file, request: request)
+      forSecret: key, definedBy: definition, request: request)
     return try change(of: key, definedAt: definition?.span, in: slots) { file, path in
       let sealed: SealedValue = try sealer(file, path, tree, current?.secretType)
       return (

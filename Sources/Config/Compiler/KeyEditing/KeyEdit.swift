@@ -72,6 +72,7 @@ package struct KeyEdit: Sendable {
     try check(targets, explainer: explainer)
     try checkOtherKeys(explainer: explainer)
     try checkDeletions()
+    try checkPlaintext()
     for key in keys {
       let steps: [Explanation.Step] = explainer.explain(key).steps
       places[key] = steps.first.map {
@@ -96,6 +97,7 @@ package struct KeyEdit: Sendable {
     var all: [Diagnostic] = StandingWarnings.warnings(in: tree, after: original, cache: cache)
     all += ChangeReview.warnings(from: original, to: tree, compiledAs: after, cache: cache)
       .filter { !message.allowsPrune || !ChangeReview.mayBeWaived($0) }
+    all.removeAll { [.secretUnsealed, .secretInconsistent].contains($0.code) }
     return all.isEmpty
       ? [] : StandingWarnings(in: [original], cache: cache).added(among: all, in: tree)
   }
@@ -167,6 +169,24 @@ package struct KeyEdit: Sendable {
     guard !deleted.isEmpty else { return }
     throw EditableFile.Problem(
       "\(shortList(of: deleted.map(\.text))) would inherit no value. To delete \(deleted.count == 1 ? "the key" : "these keys"), pass --delete"
+    )
+  }
+
+  /// A push would leak the secret, whatever the reconciler then does.
+  private func checkPlaintext() throws(EditableFile.Problem) {
+    guard !request.allowsPlaintext, let result: KeySpace = after.keySpace else { return }
+    let unsealed: [[Diagnostic]] = [after, before].map {
+      $0.diagnostics.filter { $0.code == .secretUnsealed }
+    }
+    let found: [Diagnostic] =
+      unsealed[0].added(in: tree, since: unsealed[1], in: original)
+      + InconsistentSecrets(in: result, under: after.settings).warnings(
+        about: diff.changes.filter { change in
+          keys.contains { !unsetKeys.contains($0) && $0.overlaps(change.key) }
+        })
+    guard let first: Diagnostic = found.first else { return }
+    throw EditableFile.Problem(
+      "\(first.message). Seal it with 'configsync secret seal'. If it is public, use 'configsync set' with --allow-plaintext"
     )
   }
 

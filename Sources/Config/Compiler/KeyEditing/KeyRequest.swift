@@ -55,6 +55,8 @@ package struct KeyRequest: Hashable, Sendable {
   package var isRepeated: Bool = false
   /// False if a typed value must not refer to other keys, whose values its errors and its preview would show.
   package var allowsReferences: Bool = true
+  /// True if a value may be written in plaintext although it seems to be a secret.
+  package var allowsPlaintext: Bool = false
   /// True if a value replaces a reference even if that is its current result.
   package var replacesReferences: Bool = false
   /// True if a key gets a value of its own even if it inherits the same one.

@@ -16,7 +16,7 @@ struct SlotSearch {
   private var settings: Settings { explainer.settings }
   private var tree: SourceTree { explainer.tree }
 
-  /// Returns the slots in the order in which to try them.
+  /// Returns the slots for a plain value, in the order in which to try them.
   ///
   /// - Parameter definition: the file that defines the key; nil if none does.
   /// - Throws: `EditableFile.Problem` if a new default fits no inherited file, or several.
@@ -24,9 +24,11 @@ struct SlotSearch {
     throws(EditableFile.Problem) -> [KeySlot]
   {
     guard addsDefault(for: key, request: request) else {
-      return slots(for: key, definedIn: definition, scope: request.scope)
+      return slots(for: key, definedIn: definition, scope: request.scope).filter {
+        !settings.isSecretsLayer($0.file)
+      }
     }
-    let all: [KeySlot] = inheritedSlots(for: key)
+    let all: [KeySlot] = inheritedSlots(for: key).filter { !settings.isSecretsLayer($0.file) }
     let nearest: [KeySlot] = all.filter { $0.names.count == all.map(\.names.count).min() }
     guard nearest.count == 1 else {
       throw EditableFile.Problem(
@@ -36,6 +38,31 @@ struct SlotSearch {
       )
     }
     return nearest
+  }
+
+  /// Returns the slots for a secret. Only the layer for secrets gets a new one, if the key's document has that.
+  func slots(
+    forSecret key: ConfigPath, definedBy definition: Explanation.Step?, request: KeyRequest
+  )
+    throws(EditableFile.Problem) -> [KeySlot]
+  {
+    guard let document: ComposedDocument = document(of: key),
+      let name: String = settings.compositions[document.entry].secrets?.path(
+        with: document.row.values)
+    else { return try slots(for: key, definedIn: definition?.span.file, request: request) }
+    let layer = KeySlot(
+      file: settings.path(ofName: name),
+      names: key.names(below: document.path(under: settings.prefix)))
+    let defining: KeySlot? = slots(for: key, definedIn: definition?.span.file, scope: request.scope)
+      .first { $0.file == definition?.span.file && definition?.value?.hasSecret == true }
+    if let defining { return [defining] }
+    guard
+      request.scope == .document || layers(of: document).contains(where: { $0 == (name, false) })
+    else {
+      throw EditableFile.Problem(
+        "new secrets go to \(layer.file), which no other document shares. Omit --shared")
+    }
+    return [layer]
   }
 
   /// Returns true if a request is for a default that no inherited file has yet.
@@ -136,17 +163,14 @@ struct SlotSearch {
     }
   }
 
-  /// Returns the layers that no other document uses: the existing ones from the highest down, and then the missing
-  /// ones. The highest layer comes last if it is shared.
+  /// Returns the layers that no other document uses: the one that defines the key, the existing ones from the highest
+  /// down, and then the missing ones. The highest layer comes last if it is shared.
   private func ownLayers(of document: ComposedDocument, definition: String?) -> [String] {
     let layers: [(name: String, isOwn: Bool)] = layers(of: document)
     let own: [String] = layers.filter(\.isOwn).map { settings.path(ofName: $0.name) }
     let existing: [String] = own.filter { tree.file(at: $0) != nil }
     let missing: [String] = own.filter { tree.file(at: $0) == nil }
-    // A layer may be spelled with several extensions.
-    let defining: [String] = existing.filter {
-      $0 == definition && ConfigPath.stem(of: $0) == ConfigPath.stem(of: existing[0])
-    }
+    let defining: [String] = existing.filter { $0 == definition }
     let suffix: Substring? = (definition ?? document.files.last)?.split(separator: ".").last
     let alike: [String] = missing.filter { $0.split(separator: ".").last == suffix }
     var seen: Set<String> = []

@@ -46,7 +46,7 @@ extension KeySpace {
     }
   }
 
-  private static func fields(at key: ConfigPath, from old: ConfigValue?, to new: ConfigValue?)
+  static func fields(at key: ConfigPath, from old: ConfigValue?, to new: ConfigValue?)
     -> [ConfigPath]
   {
     let both: [ConfigValue] = [old, new].compactMap(\.self)

@@ -287,7 +287,8 @@ struct KeyTarget {
     guard let first: Character = text.first, "[{\"'!".contains(first) else {
       return switch CoreSchema.resolve(text) {
       case .boolean(let flag): ConfigValue(.boolean(flag), at: string.span)
-      case .number(let digits) where !text.losesZero: ConfigValue(.number(digits), at: string.span)
+      case .number(let digits) where !text.losesZero && !text.hasPrefix("+"):
+        ConfigValue(.number(digits), at: string.span)
       case .null where !text.isEmpty: ConfigValue(.null, at: string.span)
       default: string
       }

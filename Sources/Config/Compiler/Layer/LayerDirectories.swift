@@ -43,13 +43,16 @@ extension [Diagnostic] {
   }
 
   /// Returns each finding once. A value of a layer may be wrong in many namespaces, and each
-  /// reports it.
+  /// reports it. A `Mistake` stays once for each key, since that decides which source it concerns.
   func uniqueFindings() -> [Diagnostic] {
     var seen: [SourceSpan: [Diagnostic]] = [:]
     return filter { finding in
       let known = seen[finding.span, default: []]
-      guard !known.contains(where: { $0.code == finding.code && $0.message == finding.message })
-      else { return false }
+      let isKnown: Bool = known.contains {
+        $0.code == finding.code && $0.message == finding.message
+          && ($0.mistake == nil || ($0.key, $0.mistake) == (finding.key, finding.mistake))
+      }
+      guard !isKnown else { return false }
       seen[finding.span, default: []].append(finding)
       return true
     }

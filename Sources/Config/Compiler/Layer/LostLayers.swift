@@ -13,9 +13,6 @@ struct LostLayers {
     var isUnlisted: Bool = false
   }
 
-  static let consent: String =
-    "if this is intended, add the trailer '\(PruneStage.trailer): true' to the commit message, or '[allow-prune]' to its title"
-
   private let settings: Settings
   private let changes: [ConfigPath: SourceTree.Difference]
   private var losses: [Loss] = []
@@ -176,7 +173,7 @@ struct LostLayers {
             code, severity, at: place(of: loss.key), key: loss.key,
             "without the layer '\(loss.path)', which is no longer listed, these keys change: "
               + shortList(of: keys, limit: 3),
-            hint: "list the layer again; " + Self.consent))
+            hint: "list the layer again; " + Waiver.prune.advice))
         continue
       }
       reported.insert(loss.path)
@@ -186,7 +183,7 @@ struct LostLayers {
         Diagnostic(
           code, severity, at: SourceSpan(file: loss.path), key: loss.key,
           "\(verb) this layer changes " + shortList(of: keys, limit: 3),
-          hint: "restore the layer; " + retirement(of: loss) + Self.consent))
+          hint: "restore the layer; " + retirement(of: loss) + Waiver.prune.advice))
     }
     return found
   }

@@ -69,7 +69,7 @@ struct OrphanedOverrides {
         Diagnostic(
           .keyOrphaned, .warning, at: index.nodes[node].span,
           "'\(index.text(of: node))' is still set here, but its default was removed from '\(name)'",
-          hint: "rename or remove it here, too; " + LostLayers.consent))
+          hint: "rename or remove it here, too; " + Waiver.prune.advice))
     }
     return found
   }

@@ -32,7 +32,8 @@ struct JSONParser {
         parser.diagnostics.append(
           Diagnostic(
             .jsonEmpty, .warning, at: text.span(0, 0), "the file is empty, which is not valid JSON",
-            hint: "restore its content, or write '{}'"))
+            hint: "restore its content, or write '{}'"
+          ).asMistake())
         return ConfigValue(.null, at: text.span(0, 0))
       }
       let value = try parser.value(depth: 1)

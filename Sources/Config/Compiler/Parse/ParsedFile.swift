@@ -68,7 +68,11 @@ struct FileReader {
     _ code: DiagnosticCode, _ span: SourceSpan, key: ConfigPath? = nil, _ message: String,
     hint: String? = nil, severity: Diagnostic.Severity = .error
   ) {
-    guard result.diagnostics.count < CompilerLimits.diagnosticsPerFile else { return }
+    // Warnings must not crowd out the first error.
+    guard
+      result.diagnostics.count < CompilerLimits.diagnosticsPerFile
+        || severity == .error && !result.diagnostics.hasErrors
+    else { return }
     result.diagnostics.append(Diagnostic(code, severity, at: span, key: key, message, hint: hint))
   }
 
@@ -87,7 +91,9 @@ struct FileReader {
     } else if SecretReader.hasCiphertext(bytes) {
       result.diagnostics.append(SecretReader.unmarked(at: SourceSpan(file: file.path)))
     } else {
-      result.diagnostics += ConflictMarkers.warnings(in: bytes, file: file.path)
+      result.diagnostics +=
+        ConflictMarkers.warnings(in: bytes, file: file.path)
+        + UnsealedSecrets.warnings(in: bytes, at: SourceSpan(file: file.path))
       result.content = .raw(published.reading.trims ? FileReading.trimmed(bytes) : bytes)
     }
   }
@@ -167,6 +173,7 @@ struct FileReader {
     var places: [[UInt8]: SourceSpan] = [:]
     for (index, value) in values.enumerated() {
       look(at: value, text)
+      result.diagnostics += UnsealedSecrets.warnings(in: value)
       guard let (name, place) = name(of: value, index) else { continue }
       if let first = places.updateValue(place, forKey: Array(name.utf8)) {
         var finding = Diagnostic.duplicateKey(name, at: place, first: first)
@@ -210,6 +217,7 @@ struct FileReader {
     if published.isJsonnet {
       let found = jsonnet.value(of: file, named: published.name)
       result.diagnostics += found.diagnostics
+      result.diagnostics += found.value.map(UnsealedSecrets.warnings) ?? []
       return found.value.map { withSecrets($0, .json) }
     }
     guard let format = published.reading.syntax ?? FileParser.format(of: published.name) else {
@@ -225,6 +233,7 @@ struct FileReader {
       warnOfText(value, text)
     }
     look(at: value, text)
+    result.diagnostics += UnsealedSecrets.warnings(in: value)
     return withSecrets(value, format)
   }
 
@@ -319,10 +328,16 @@ struct FileReader {
     guard case .string = value.content, let first = text.slice(value.span).utf8.first,
       !"\"'|>!&".utf8.contains(first)
     else { return }
-    let cause = SyntaxCause.ofText(in: text, value.span)
-    report(
-      .rootText, cause?.span ?? value.span, cause?.message ?? "the whole file is a single string",
-      hint: cause?.hint ?? "quote it if this is intended", severity: .warning)
+    guard let cause = SyntaxCause.ofText(in: text, value.span) else {
+      return report(
+        .rootText, value.span, "the whole file is a single string",
+        hint: "quote it if this is intended", severity: .warning)
+    }
+    result.diagnostics.append(
+      Diagnostic(
+        .rootText, at: cause.span, cause.message, hint: cause.hint + ", or quote the string"
+      )
+      .asMistake())
   }
 
   /// Notes the places of references.

@@ -36,16 +36,23 @@ struct SyntaxCause {
   /// after its colons.
   static func ofPlain(_ text: String, at span: SourceSpan) -> Diagnostic? {
     if let cause = ofSpace(around: text, at: span) {
-      return Diagnostic(.textSpace, .warning, at: cause.span, cause.message, hint: cause.hint)
+      return Diagnostic(.textSpace, at: cause.span, cause.message, hint: cause.hint).asMistake(text)
     }
     // Only for several lines: `localhost:8080` on one line is meant as a text.
     guard span.end.line > span.start.line,
       text.utf8.split(separator: 0x20).allSatisfy({ isJoined($0) })
     else { return nil }
-    return Diagnostic(
-      .textColon, .warning, at: span,
-      "these lines are parsed as a single string, because there is no space after the colons",
-      hint: "write 'name: value', or quote the string if this is intended")
+    return missingSpace(
+      in: text, at: span,
+      "these lines are parsed as a single string, because there is no space after the colons")
+  }
+
+  /// Returns the warning about an unquoted text that starts like `name:value`. It doesn't quote the value.
+  static func missingSpace(in text: String, at span: SourceSpan, _ message: String) -> Diagnostic {
+    Diagnostic(
+      .textColon, at: span, message,
+      hint: "write '\(text.prefix { $0 != ":" }): …' for a map, or quote the string"
+    ).asMistake(text)
   }
 
   /// Returns a warning for a key like `port:8080` in `{port:8080}`, where a missing space makes the
@@ -53,12 +60,13 @@ struct SyntaxCause {
   static func ofKey(_ name: String, _ value: ConfigValue, at span: SourceSpan) -> Diagnostic? {
     guard case .null = value.content, isJoined(Substring(name).utf8) else { return nil }
     return Diagnostic(
-      .textColon, .warning, at: span, "'\(name)' is a key without a value",
-      hint: "add a space after the colon")
+      .textColon, at: span, "'\(name)' is a key without a value",
+      hint: "write '\(name.prefix { $0 != ":" }): …', or quote the key"
+    ).asMistake()
   }
 
   /// Returns whether a word is a name, a colon and more, such as `port:8080`. URLs do not count.
-  private static func isJoined(_ word: Substring.UTF8View) -> Bool {
+  static func isJoined(_ word: Substring.UTF8View) -> Bool {
     let key = word.prefix { $0.isLetter || $0.isDigit || "_-.".utf8.contains($0) }
     let rest = word.dropFirst(key.count).dropFirst()
     return !key.isEmpty && word.dropFirst(key.count).first == UInt8(ascii: ":")

@@ -86,7 +86,7 @@ extension YAMLComposer {
   }
 
   /// Composes a node that is a value, not a key. Reports `.inf` and `.nan`, and warns of numbers
-  /// that lose a leading zero.
+  /// that lose a leading zero or a plus sign.
   mutating func valueNode(_ event: YAMLEvent, depth: Int) throws(YAMLProblem) -> Node {
     let node = try node(event, depth: depth)
     if node.isNotFinite {
@@ -95,13 +95,10 @@ extension YAMLComposer {
         hint: "quote it if it is a string")
     }
     if node.isPlainUntagged, case .number(let digits) = node.value.content, let text = node.text,
-      text.losesZero, !dialect.isYAML11
+      let loss: Diagnostic = LossyNumbers.warning(
+        about: text, readAs: digits, at: span(event), in: dialect)
     {
-      report(
-        Diagnostic(
-          .numberZero, .warning, at: span(event),
-          "'\(text)' is a number, and published as \(digits): the leading zero is dropped",
-          hint: "quote it if it is a string, such as a postal code or a file mode"))
+      report(loss)
     }
     return node
   }

@@ -22,6 +22,7 @@ struct YAMLComposer {
   private let reader: YAMLEventReader
   private var anchors: [String: Node] = [:]
   private var diagnostics: [Diagnostic] = []
+  private var mistakes: [Diagnostic] = []
   /// True if a `%TAG` directive of the document has a `%` escape.
   private(set) var hasEscapedHandles = false
 
@@ -31,7 +32,7 @@ struct YAMLComposer {
     _ text: SourceText, dialect: YAMLDialect = .core, _ diagnostics: inout [Diagnostic]
   ) -> ConfigValue? {
     var composer = YAMLComposer(text: text, dialect: dialect)
-    defer { diagnostics += composer.diagnostics }
+    defer { diagnostics += composer.diagnostics + composer.mistakes }
     do {
       return try composer.document()
     } catch {
@@ -46,7 +47,7 @@ struct YAMLComposer {
     _ text: SourceText, dialect: YAMLDialect = .core, _ diagnostics: inout [Diagnostic]
   ) -> [ConfigValue]? {
     var composer = YAMLComposer(text: text, dialect: dialect)
-    defer { diagnostics += composer.diagnostics }
+    defer { diagnostics += composer.diagnostics + composer.mistakes }
     do {
       var values: [ConfigValue] = []
       while true {
@@ -95,6 +96,10 @@ struct YAMLComposer {
   }
 
   mutating func report(_ finding: Diagnostic) {
+    if finding.mistake != nil {
+      if mistakes.count < CompilerLimits.mistakesPerFile { mistakes.append(finding) }
+      return
+    }
     // Warnings must not crowd out the first error.
     guard
       diagnostics.count < CompilerLimits.diagnosticsPerFile
@@ -262,7 +267,9 @@ struct YAMLComposer {
     _ member: ConfigValue.Member, to table: inout MemberTable, inherited: inout Set<Int>
   ) {
     guard let position: Int = table.position(of: member.key) else {
-      if let found = SyntaxCause.ofKey(member.key, member.value, at: member.keySpan) {
+      if let found = SyntaxCause.ofKey(member.key, member.value, at: member.keySpan),
+        !member.keySpan.isWider(than: member.key)
+      {
         report(found)
       }
       return table.append(member)

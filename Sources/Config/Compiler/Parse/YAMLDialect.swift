@@ -45,14 +45,19 @@ enum YAMLDialect: Hashable {
     }
   }
 
-  private func boolean(_ text: String) -> Bool? {
+  /// Returns the meaning of `yes`, `no`, `on` or `off` in YAML 1.1; nil for any other text.
+  static func boolean(for text: String) -> Bool? {
     guard text.utf8.count <= 3, text.utf8.first?.isLetter == true else { return nil }
     switch text {
     case "yes", "Yes", "YES", "on", "On", "ON": return true
     case "no", "No", "NO", "off", "Off", "OFF": return false
-    case "y", "Y", "n", "N": return self == .tool(.helm) ? text.lowercased() == "y" : nil
     default: return nil
     }
+  }
+
+  private func boolean(_ text: String) -> Bool? {
+    guard self == .tool(.helm), text.utf8.count == 1 else { return Self.boolean(for: text) }
+    return "yYnN".contains(text) ? text.lowercased() == "y" : nil
   }
 
   /// Resolves numbers with a leading zero or with underscores; returns nil for any other text.

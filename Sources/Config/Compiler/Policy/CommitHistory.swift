@@ -8,8 +8,20 @@ public struct CommitHistory {
     var settings: Settings
     var keySpace: KeySpace
     var tree: SourceTree
+    var diagnostics: [Diagnostic]
     /// The commits that were refused since then, newest first.
     var carried: [CarriedCommit]
+
+    init(
+      _ compilation: Compilation, keySpace: KeySpace, tree: SourceTree,
+      carried: [CarriedCommit] = []
+    ) {
+      settings = compilation.settings
+      diagnostics = compilation.diagnostics
+      self.keySpace = keySpace
+      self.tree = tree
+      self.carried = carried
+    }
   }
 
   enum Last {
@@ -52,6 +64,12 @@ public struct CommitHistory {
   package var isConfirmedRevert: Bool = false
   /// True if the commit is a rollback, or old history, and so needs no consent for a lost layer.
   package var mayLoseLayers: Bool = false
+  /// True if the commit may have been live before, so that no `Mistake` refuses it.
+  package var mayAddMistakes: Bool = false
+  /// The consents in the commit's message.
+  package var waivers: Set<Waiver> = []
+  /// True if the commit's message says that it is a revert.
+  package var claimsRevert: Bool = false
   /// True if the commit may turn secrets into plaintext.
   public var allowsPlaintext: Bool = false
   /// True if a working tree without changes is warned of secrets that the latest commit has declassified.
@@ -66,6 +84,7 @@ public struct CommitHistory {
     self.authors = authors
     self.isPublished = isPublished
     self.allowsPrune = allowsPrune
+    waivers = allowsPrune ? [.prune] : []
     self.isFirst = isFirst
     self.tree = tree
   }
@@ -94,9 +113,11 @@ public struct CommitHistory {
     isMerge = commit.parents.count > 1
     self.carried = carried
     self.facts = facts
-
-    allowsPlaintext = Declassification.isAllowed(by: commit.trailers)
+    waivers = Waiver.all(in: commit.trailers)
+    allowsPlaintext = waivers.contains(.plaintext)
   }
+
+  var isExemptFromMistakes: Bool { isFirst || mayAddMistakes || mayLoseLayers || isExemptRollback }
 
   /// The history of a tree without an author or earlier commits.
   public static var none: CommitHistory { CommitHistory(by: nil) { _ in nil } }
@@ -177,9 +198,7 @@ public struct CommitHistory {
       }
       if let keySpace = compilation.keySpace {
         guard isAsked else { return .nothing }
-        return .known(
-          Published(
-            settings: compilation.settings, keySpace: keySpace, tree: tree, carried: carried))
+        return .known(Published(compilation, keySpace: keySpace, tree: tree, carried: carried))
       }
       do {
         if let facts = try facts(ago) { carried.append(CarriedCommit(facts, tree)) }

@@ -13,8 +13,7 @@ extension Compilation {
     guard let keySpace else { return [] }
     let unknown = KeySpace.Item(value: [], origin: SourceSpan(file: Settings.fileName))
     let last = CommitHistory.Published(
-      settings: settings, keySpace: KeySpace(keys.map { ($0, unknown) }), tree: SourceTree([]),
-      carried: [])
+      self, keySpace: KeySpace(keys.map { ($0, unknown) }), tree: SourceTree([]))
     let history = CommitHistory(by: [], allowsPrune: PruneStage.isAllowed(by: trailers)) { _ in nil
     }
     let missing: [String] = keys.filter { keySpace[$0] == nil }.prefix(PruneStage.examples).map(

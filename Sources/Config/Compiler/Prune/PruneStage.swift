@@ -14,7 +14,7 @@ struct PruneLimits: Sendable {
 /// The limits are those of the commit before, so that no commit can raise its own. The first commit
 /// has nothing to delete.
 enum PruneStage {
-  static let trailer = "Configsync-Allow-Prune"
+  static let trailer: String = Waiver.prune.trailer
   /// Number of deleted keys that a finding shows.
   static let examples = 5
 
@@ -80,8 +80,7 @@ enum PruneStage {
     _ history: CommitHistory, _ settings: Settings
   ) -> Diagnostic? {
     let severity: Diagnostic.Severity = history.authors == nil ? .warning : .error
-    let hint =
-      "if this is intended, add the trailer '\(trailer): true' to the commit message, or '[allow-prune]' to its title"
+    let hint: String = Waiver.prune.advice
     let related = removed.prefix(examples).compactMap { change in
       change.old.map {
         Diagnostic.Related(SourceSpan(file: $0.origin.file), "'\(change.key)' was defined here")

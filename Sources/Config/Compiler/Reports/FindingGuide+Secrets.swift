@@ -13,6 +13,14 @@ extension FindingGuide {
     be encrypted. It is a warning if the rule's expression can't be evaluated.
     Restore the file, and add the value with `sops edit`. Rotate the value if the commit was \
     pushed.
+    secret.unsealed
+    A value contains a private key, or a URL with a literal password. References and placeholders such as `${PASSWORD}` \
+    don't count. No line of the file is shown.
+    Seal the secret, and rotate it if the commit was pushed. If it is public, add `[allow-plaintext]` to the commit's title.
+    secret.inconsistent
+    A warning: a change gives a key a plaintext value, and the same key is a secret in another environment. \
+    `set` and the console refuse such an edit.
+    Seal the value. If it is public, pass `--allow-plaintext` to `set`, or add `[allow-plaintext]` to the commit's title.
     secret.ciphertext
     A value contains the ciphertext of an encryption tool, which the service would receive \
     instead of the secret.

@@ -2,27 +2,34 @@ extension FindingGuide {
   /// The guides for schemas and feature flags, in the format of `text`.
   static let validationText: String = """
     json.empty
-    A warning: a JSON file is empty, as after a failed export. It has no keys.
+    A JSON file is empty, as after a failed export, so its keys are deleted.
     Restore its content, or write `{}`.
     key.misplaced
     A warning: a lower layer or related files have this setting one level higher or lower.
     Correct the indentation. If both are intended, set both in this file.
     key.orphaned
-    A warning: a change removes a setting from a lower layer, and a higher one still sets it. After a rename, that \
+    A change removes a setting from a lower layer, and a higher one still sets it. After a rename, that \
     environment gets the default under the new name.
     Rename or remove the override. If it should stay, add the trailer `Configsync-Allow-Prune: true`.
     layer.removed
-    A warning: a file under `layers` was deleted or emptied while another layer has it, or a namespace no longer lists a layer, \
+    A file under `layers` was deleted or emptied while another layer has it, or a namespace no longer lists a layer, \
     and that changes values.
     Restore the file or the entry. If the change is intended, add the trailer `Configsync-Allow-Prune: true`.
     text.conflict
-    A warning: a raw file contains the markers of a merge conflict.
+    A raw file contains the markers of a merge conflict.
     Resolve the conflict.
+    text.boolean
+    An unquoted `yes`, `no`, `on` or `off` is a string in YAML 1.2, which services take as true. If it replaces or \
+    overrides a Boolean, the commit is refused. Elsewhere it is a warning, unless a schema makes it a string.
+    Write `true` or `false`, or quote the string.
+    number.lossy
+    A number loses its plus sign, Jsonnet rounds a large integer, or a number such as `1.10` replaces or overrides a string.
+    Quote phone numbers, versions and IDs. For a number, write it as the hint shows.
     url.malformed
     A warning: a value looks like a URL, but its host or port is malformed.
     Correct the URL.
     schema.publishes
-    A warning: a rule with only a schema comes before a rule that would ignore the file, or publish it differently.
+    A rule with only a schema comes before a rule that would ignore the file, or publish it differently.
     Set `schemas: enforce`, so that the later rule decides. To keep today's keys, add `encode` to the first rule.
     schema.incompatible
     A warning: the new values don't satisfy the schema from before the change, so the code that still runs may reject them. \
@@ -48,7 +55,7 @@ extension FindingGuide {
     Change the string to match.
     schema.format
     A string doesn't have the required `format`, such as a date, host name or URI. For a \
-    format beyond the schema's own draft, such as `cidr`, this is a warning without `formats: enforce`.
+    format beyond the schema's own draft, such as `cidr`, this is a warning with `formats: warn`.
     Follow the example in the hint.
     schema.items
     A list violates `uniqueItems` or `contains`, or has more items than the schema allows.

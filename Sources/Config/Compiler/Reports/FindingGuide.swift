@@ -54,8 +54,8 @@ public struct FindingGuide: Sendable {
     comment, includes another file, or has a value that is malformed in its `dialect`.
     Close the bracket or quote, or begin a comment with `#` or `;`.
     line.ambiguous
-    A warning: other programs read this line of a `.env`, `.ini` or `.properties` file \
-    differently, so the published value may not be the intended one.
+    Other programs read this line of a `.env`, `.ini` or `.properties` file differently. The commit is refused if a \
+    comment, an indented option or a no-break space becomes part of a value. Otherwise it is a warning.
     Follow the hint. For an `.ini` file, set `dialect` in its rule to `python`, `php`, `mysql` \
     or `git`.
     key.duplicate
@@ -94,17 +94,18 @@ public struct FindingGuide: Sendable {
     A file defines a key under a prefix that this source has delegated to another.
     Move the file to the other source, or ignore it under `files`.
     null.implicit
-    A warning: a name without a value is a null, which deletes what the lower layers define.
+    A name without a value is a null, which deletes what the lower layers define.
     Remove the line to inherit the values, or write `null` to delete them.
     path.misspelled
     A warning of `validate`: a file or a directory is no layer, but is named almost like one.
     Rename it, or list it under `layers` or `compose`.
     text.folded
-    A warning: lines that look like list items are read as one string.
+    Lines that look like list items are read as one string.
     Give each item the same indentation and a space after its dash, or quote the string.
     compose.unsupported
     A file uses a feature of Spring or Hiera that `compose` doesn't apply, so that tool may \
-    compute other values.
+    compute other values. The commit is refused for an interpolation, which would be published literally. \
+    Otherwise it is a warning.
     Write the values out, or use a reference.
     compose.unmapped
     A warning of `validate`: a file looks like a layer, but no document uses it as one.
@@ -132,18 +133,18 @@ public struct FindingGuide: Sendable {
     Write the character itself, or both halves (`"\\ud83d\\ude00"`). In YAML, write \
     `"\\U0001f600"`.
     text.space
-    A warning: an unquoted YAML value begins or ends with a no-break space, often pasted from a \
+    An unquoted YAML value begins or ends with a no-break space, often pasted from a \
     web page. YAML keeps it, so a number becomes a string.
     Replace it with an ordinary space, or quote the value.
     text.colon
-    A warning: lines such as `port:8080` have no space after the colon, so YAML reads them as \
+    Lines such as `port:8080` have no space after the colon, so YAML reads them as \
     one string, or in braces as keys without values.
     Add the space, or quote the string.
     number.not-finite
     A value is infinite or NaN, which JSON can't represent.
     Quote it, or use a finite number.
     number.leading-zero
-    A warning: a YAML number has a leading zero, which YAML 1.2 ignores. `0644` is published as \
+    A YAML number has a leading zero, which YAML 1.2 ignores. `0644` is published as \
     `644`.
     Quote postal codes and file modes. Write an octal number as `0o644`.
     null.dropped
@@ -156,8 +157,8 @@ public struct FindingGuide: Sendable {
     map, with `encode: leaf`.
     Rename the file, or make it a map.
     root.text
-    A warning: a whole YAML file is one unquoted string, usually because a space is missing \
-    after a colon.
+    A whole YAML file is one unquoted string. The commit is refused if a space is missing after a colon. \
+    Otherwise it is a warning.
     Add the space, or quote the string.
     file.symlink
     A symbolic link would be published. Only a layer of `compose` can be a link, to a file of the same source without secrets.
@@ -262,7 +263,7 @@ public struct FindingGuide: Sendable {
     If that is intended, add the trailer `Configsync-Allow-Prune: true` to the commit message.
     prune.protected
     A commit deletes a key that the previous commit's `protect` covers. No trailer overrides \
-    this, but with `rollbacks: always`, a revert may delete a key that the undone revision added.
+    this, but by default, a revert may delete a key that the undone revision added.
     Keep the key, or remove its pattern from `protect` in an earlier commit.
     signature.missing
     Signatures are required, and a new commit, possibly a merged one, is unsigned. Later commits \
@@ -283,13 +284,12 @@ public struct FindingGuide: Sendable {
     the signature.
     To check it here, pass `--ssh-signers` or `--openpgp-signers`.
     commit.rejected
-    An operator ran `configsync reject` for this commit. A later commit brings its changes \
-    along, unless it reverts them.
-    Revert it with `configsync rollback COMMIT`, or commit a fix.
+    An operator ran `configsync reject` for this commit. Later commits wait while they contain its changes.
+    Revert it with `configsync rollback COMMIT`, commit a fix, or release it with `configsync reject --undo COMMIT`.
     rollout.held
-    An earlier commit failed its rollout or was rejected, and this commit still has all of \
-    that commit's staged changes. After an abort, any one of them counts.
-    Revert or fix the earlier commit. After a false alarm, run `configsync rollout retry`.
+    This commit still has all staged changes of an earlier commit that failed its rollout, or any change of one that \
+    an operator has rejected or aborted.
+    Revert or fix the earlier commit. After a false alarm, run `configsync rollout retry`, or `configsync reject --undo`.
     history.unknown
     Policies, owners or `prune` need the previous commit, but it is missing or unreadable, or \
     none of the last 50 commits compiles. Commands exit with 2, and the reconciler retries.

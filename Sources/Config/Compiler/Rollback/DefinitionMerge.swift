@@ -34,23 +34,34 @@ struct DefinitionMerge {
     wasAdded = change.old == nil
   }
 
+  private var editedNames: Set<[ExactText]> {
+    let (before, after): (Definitions, Definitions) = (old.definitionsByName, new.definitionsByName)
+    return Set(before.keys).union(after.keys).filter { name in
+      before[name].flatMap { after[name]?.value.hasContent(of: $0.value) } != true
+    }
+  }
+
   /// Returns the file's content without the change; nil if the file is to be deleted.
   ///
+  /// - Parameter part: another change of the file. Only the definitions that it edits go back; nil for all.
   /// - Throws: `EditableFile.Problem` if a definition has a third value, or can't be written.
-  func result() throws(EditableFile.Problem) -> [UInt8]? {
+  func result(limitedTo part: DefinitionMerge? = nil) throws(EditableFile.Problem) -> [UInt8]? {
+    let names: Set<[ExactText]>? = part?.editedNames
     let before: Definitions = old.definitionsByName
     let after: Definitions = new.definitionsByName
     var file: EditableFile = current
     // Removals come first, since a map may have replaced a single value.
     for added in new.definitions where before[new.identity(of: added.path)] == nil {
-      guard let own: EditableFile.Node = file.definitionsByName[new.identity(of: added.path)] else {
-        continue
-      }
+      let name: [ExactText] = new.identity(of: added.path)
+      guard names?.contains(name) != false,
+        let own: EditableFile.Node = file.definitionsByName[name]
+      else { continue }
       file = try file.removing(own.path)
     }
     for earlier in old.definitions {
       let name: [ExactText] = old.identity(of: earlier.path)
-      guard after[name]?.value.hasContent(of: earlier.value) != true else { continue }
+      guard after[name]?.value.hasContent(of: earlier.value) != true, names?.contains(name) != false
+      else { continue }
       let own: EditableFile.Node? = file.definitionsByName[name]
       guard own?.value.hasContent(of: earlier.value) != true else { continue }
       if let own, after[name]?.value.hasContent(of: own.value) != true,

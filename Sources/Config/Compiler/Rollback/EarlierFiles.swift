@@ -59,6 +59,11 @@ package struct EarlierFiles {
       }
       splices.append((earlier.span, current.span))
       return true
+    case (.string, .secret), (.number, .secret):
+      // The plaintext may have been sealed because it had leaked.
+      guard case .all = kept, earlier.span.start.line == earlier.span.end.line else { return false }
+      splices.append((earlier.span, current.span))
+      return true
     case (.map(let members), .map(let others)):
       let byName: [ExactText: ConfigValue.Member] = current.membersByName
       let results: [Bool] = members.map { member in

@@ -36,7 +36,7 @@ enum LostSchemas {
       Diagnostic(
         .schemaUnchecked, .warning, at: SourceSpan(file: $0.file),
         "the schema for '\($0.rule.match.pattern)' doesn't apply to this file, which has another extension",
-        hint: "rename the file, or widen the rule; " + LostLayers.consent)
+        hint: "rename the file, or widen the rule; " + Waiver.prune.advice)
     }
     let found: [Diagnostic] = moved.compactMap { key, newKey, file in
       let kept: [NamedSchema.Target] = after.schemas(of: newKey).map(\.schema.target)
@@ -47,7 +47,7 @@ enum LostSchemas {
         Diagnostic(
           .schemaUnchecked, .warning, at: SourceSpan(file: file),
           "'\(key)' has moved to this file, where the schema '\($0.text)' no longer applies",
-          hint: "add a rule for this file under 'files'; " + LostLayers.consent)
+          hint: "add a rule for this file under 'files'; " + Waiver.prune.advice)
       }
     }
     return Array((found + unchecked).uniqueByPlace().prefix(CompilerLimits.diagnosticsPerFile))

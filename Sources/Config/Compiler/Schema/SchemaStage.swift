@@ -46,9 +46,7 @@ struct SchemaStage {
         SchemaStage.check(program, value, document, enforcing: formats)
       }
       check.diagnostics += result.diagnostics(under: name.enforcement)
-      if name.enforcement != .none,
-        result.diagnostics.contains(where: { $0.code == .secretUnchecked })
-      {
+      if result.diagnostics.contains(where: { $0.code == .secretUnchecked }) {
         check.deferred.append(
           DeferredCheck(
             program: program, value: value, document: document, schemaFiles: schema.dependencies,
@@ -175,9 +173,11 @@ struct SchemaStage {
       result.isValidAsWritten = !run(textFiles: [], formats: formats).diagnostics.hasErrors
     }
     // A format can decide an `if` or a `oneOf`, so only a check of its own tells what enforcing it would find.
-    if formats == .standard, program.hasExtendedFormats, !result.diagnostics.hasErrors {
+    if formats == .standard, program.hasExtendedFormats {
+      let known = Set(result.diagnostics.map(\.span))
       result.diagnostics += run(textFiles: document.textFiles, formats: .extended).diagnostics
-        .filter { $0.severity == .error }.map { $0.unenforced(without: "formats") }
+        .filter { $0.severity == .error && !known.contains($0.span) }
+        .map { $0.unenforced(without: "formats") }
     }
     return result
   }
@@ -221,17 +221,11 @@ extension CompileCache.CheckResult {
 }
 
 extension Diagnostic {
-  /// The warning that takes the place of an error unless schemas are enforced.
+  /// The mistake that takes the place of an error without `schemas: enforce`.
   fileprivate var unenforced: Diagnostic { unenforced(without: "schemas") }
 
   fileprivate func unenforced(without setting: String) -> Diagnostic {
-    guard severity == .error else { return self }
-    var warning: Diagnostic = self
-    warning.severity = .warning
-    warning.hint =
-      (hint.map { $0 + "; " } ?? "")
-      + "'\(setting): enforce' in configsync.yaml makes this an error"
-    return warning
+    severity == .error || mistake != nil ? asMistake(unlessLenient: setting) : self
   }
 
   fileprivate init(_ finding: SchemaFinding, in document: Document) {

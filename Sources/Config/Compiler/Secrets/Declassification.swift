@@ -8,7 +8,7 @@ import Jsonnet
 /// and a list is reported only if it loses a secret and gains a new plaintext value in the same field.
 public struct Declassification {
   /// The trailer with which a commit declassifies secrets on purpose.
-  public static let trailer: String = "Configsync-Allow-Plaintext"
+  public static let trailer: String = Waiver.plaintext.trailer
   /// Name suffixes that mark the encrypted or decrypted copy of a file, and that a rename often changes.
   private static let copySuffixes: [String] = [".enc", ".encrypted", ".sops", ".dec", ".decrypted"]
 

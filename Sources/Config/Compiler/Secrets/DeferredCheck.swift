@@ -29,20 +29,21 @@ public struct DeferredCheck: Sendable {
       json: value.canonicalJSON(nulls: .kept))
   }
 
-  /// Returns the errors of the document. They name the rule, and say nothing of the value, not even its length.
+  /// False if each violation is only a `Mistake`.
+  package var isBinding: Bool { enforcement != .none }
+
+  /// Returns the errors and mistakes of the document. They name the rule, and say nothing of the value, not even
+  /// its length.
   ///
   /// - Parameter opened: `value` with its secrets filled in.
-  public func errors(in opened: ConfigValue) -> [Diagnostic] {
+  public func violations(in opened: ConfigValue) -> [Diagnostic] {
     SchemaStage.check(program, opened, document, enforcing: formats).diagnostics(under: enforcement)
-      .filter {
-        $0.severity == .error
-      }.map {
-        found in
+      .filter { $0.severity == .error || $0.mistake != nil }.map { found in
         let rule = found.related.first.map { " at \($0.span.file):\($0.span.start.line)" } ?? ""
-        return Diagnostic(
-          found.code, at: found.span, key: found.key,
-          "\(Diagnostic.afterDecryption), the value violates the rule\(rule)",
-          related: found.related)
+        var hidden: Diagnostic = found
+        hidden.message = "\(Diagnostic.afterDecryption), the value violates the rule\(rule)"
+        hidden.hint = nil
+        return hidden
       }
   }
 }

@@ -135,6 +135,10 @@ public enum ConfigurationSchema {
                 "description": "The values of placeholders. Those of the key default to the ones in file names.",
                 "type": "array", "minItems": 1, "items": {"type": "object"}
               },
+              "secrets": {
+                "description": "The entry of 'files' that gets new secrets, and never a plain value.",
+                "type": "string", "minLength": 1
+              },
               "merge": {
                 "description": "The tool whose rules for reading and merging apply.",
                 "enum": ["helm", "spring", "hiera"]
@@ -187,19 +191,19 @@ public enum ConfigurationSchema {
         },
         "rollbacks": {
           "description": "With 'exempt', a commit that only restores previously live values is not stopped by prune or by policies that compare with previous. With 'always', a revert also passes freezes, protect and a broken branch.",
-          "enum": ["checked", "exempt", "always"], "default": "checked"
+          "enum": ["checked", "exempt", "always"], "default": "always"
         },
         "schemas": {
-          "description": "With 'enforce', every matching schema can refuse a commit, and a rule with only a schema publishes nothing.",
-          "enum": ["warn", "enforce"], "default": "warn"
+          "description": "With 'enforce', every matching schema can refuse a commit, and a rule with only a schema publishes nothing. If omitted, violations that are already live stay warnings.",
+          "enum": ["warn", "enforce"]
         },
         "formats": {
-          "description": "With 'enforce', formats beyond a schema's own draft, such as cidr and go-duration, can refuse a commit.",
-          "enum": ["warn", "enforce"], "default": "warn"
+          "description": "With 'enforce', formats beyond a schema's own draft, such as cidr and go-duration, can refuse a commit. If omitted, violations that are already live stay warnings.",
+          "enum": ["warn", "enforce"]
         },
         "overwritten": {
           "description": "With 'skip', a waiting value that a later commit overwrites never goes live: the commits share a revision.",
-          "enum": ["apply", "skip"], "default": "apply"
+          "enum": ["apply", "skip"], "default": "skip"
         },
         "freeze": {
           "description": "Time windows in which no commits are applied.",

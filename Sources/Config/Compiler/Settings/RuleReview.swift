@@ -14,11 +14,7 @@ struct RuleReview {
     self.settings = settings
     rules = PublishingRules(settings: settings)
     unused = Set(settings.files.indices)
-    var enforcing: Settings = settings
-    enforcing.enforcesSchemas = true
-    let mayHideRules: Bool =
-      !settings.enforcesSchemas && settings.files.contains(where: \.hasOnlySchema)
-      && !settings.files.allSatisfy(\.hasOnlySchema)
+    let hidden = HiddenRules(of: settings)
     let directories = LayerDirectories(settings.layers)
     for file in tree.files {
       guard let name: String = rules.name(of: file) else {
@@ -30,7 +26,10 @@ struct RuleReview {
       }
       noteRules(of: name)
       noteRules(inheriting: name, among: directories)
-      if mayHideRules { checkHiddenRule(of: name, by: PublishingRules(settings: enforcing)) }
+      if let (rule, warning) = hidden?.rule(for: name) {
+        unused.remove(rule)
+        warnings.append(warning)
+      }
       checkChartSchema(beside: name, in: tree, plan: plan)
     }
     // Above a rule that publishes everything, a rule for an extension provides for later files.
@@ -95,30 +94,6 @@ struct RuleReview {
           || !settings.files[$0].match.matches(namespace.namespace + inner)
       }
     }
-  }
-
-  /// Warns if a rule with only a schema keeps a later rule from saying how a file is published.
-  private mutating func checkHiddenRule(of name: String, by enforcing: PublishingRules) {
-    guard let first: Int = rules.ruleIndex(for: name), settings.files[first].hasOnlySchema,
-      let later: Int = enforcing.ruleIndex(for: name),
-      let meant: Settings.FileRule = enforcing.rule(for: name),
-      let actual: Settings.FileRule = rules.rule(for: name),
-      rules.encoding(of: name) != enforcing.encoding(of: name) || actual.reading != meant.reading
-        || actual.nulls != meant.nulls
-    else { return }
-    unused.remove(later)
-    warnings.append(
-      Diagnostic(
-        .schemaPublishes, .warning, at: SourceSpan(file: settings.path(ofName: name)),
-        meant.isIgnored
-          ? "a rule with only a schema publishes this file, which a later rule ignores"
-          : "a rule with only a schema keeps a later rule from applying to this file",
-        hint:
-          "set 'schemas: enforce' to let the later rule decide, or add 'encode' to the first to keep today's keys",
-        related: [
-          .init(actual.place, "this rule applies"),
-          .init(settings.files[later].place, "this one doesn't"),
-        ]))
   }
 
   /// Warns if Helm would validate a chart's values with a schema that no rule names.

@@ -69,10 +69,13 @@ public struct Settings: Sendable {
   var allowedCiphertext: Set<CiphertextFormat> = []
   var files: [FileRule] = []
   var sealingRules: [SealingRule] = []
-  /// True if every schema's errors refuse a commit, and a rule with only a schema publishes nothing.
+  /// True if every schema's violations are errors, and a rule with only a schema publishes nothing. Otherwise some
+  /// are a `Mistake`.
   var enforcesSchemas: Bool = false
-  /// The formats that can refuse a commit. The others only warn.
+  /// The formats whose violations are errors. Those of the others are a `Mistake`.
   var enforcedFormats: FormatSet = .standard
+  /// The names of the settings that have the value `warn`.
+  var lenientSettings: Set<String> = []
   /// In the order of configsync.yaml.
   var layers: [NamespaceLayers] = []
   /// The namespaces under `layers`, in their order.
@@ -96,9 +99,9 @@ public struct Settings: Sendable {
   var protected: [ProtectedKeys] = []
   /// True if each commit must be signed by a signer whom the reconciler trusts.
   public internal(set) var requiresSignatures = false
-  package internal(set) var rollbacks: RollbackPolicy = .checked
+  package internal(set) var rollbacks: RollbackPolicy = .always
   /// True if a waiting value that a later commit overwrites never goes live.
-  package internal(set) var skipsOverwritten: Bool = false
+  package internal(set) var skipsOverwritten: Bool = true
   /// True if rules about the size or direction of a change don't stop a rollback.
   public var exemptsRollbacks: Bool { rollbacks != .checked }
   public internal(set) var freezes: [FreezeWindow] = []

@@ -102,6 +102,7 @@ extension SettingsReader {
       return invalid(value.span, "schemas must be 'warn' or 'enforce'")
     }
     settings.enforcesSchemas = name == "enforce"
+    if name == "warn" { settings.lenientSettings.insert("schemas") }
   }
 
   mutating func readFormats(_ value: ConfigValue) {
@@ -109,6 +110,7 @@ extension SettingsReader {
       return invalid(value.span, "formats must be 'warn' or 'enforce'")
     }
     settings.enforcedFormats = name == "enforce" ? .extended : .standard
+    if name == "warn" { settings.lenientSettings.insert("formats") }
   }
 
   /// Reads a setting that lists email addresses.

@@ -11,7 +11,7 @@ extension SettingsReader {
   }
 
   private mutating func readComposition(_ entry: ConfigValue) {
-    let known: Set<String> = ["key", "files", "for", "merge"]
+    let known: Set<String> = ["key", "files", "for", "merge", "secrets"]
     for member in entry.members where !known.contains(member.key) { unknown(member, among: known) }
     guard let key: ConfigValue = entry["key"], case .sequence(let files)? = entry["files"]?.content,
       (1...CompilerLimits.patterns).contains(files.count)
@@ -31,6 +31,14 @@ extension SettingsReader {
       composition.convention = merge.scalarText.flatMap(Composition.Convention.init)
       if composition.convention == nil {
         invalid(merge.span, "merge must be helm, spring or hiera")
+      }
+    }
+    if let secrets: ConfigValue = entry["secrets"] {
+      composition.secrets = layers.first { $0.text == secrets.scalarText }?.template
+      if composition.secrets == nil {
+        invalid(
+          secrets.span, "secrets must be one of this entry's files",
+          hint: "write the path in quotes, exactly as it is under 'files'")
       }
     }
     if let rows: ConfigValue = entry["for"] {

@@ -40,6 +40,7 @@ public struct TreeReview: Sendable {
     warnings += keySpace.map { AccessReview.warnings(settings, $0) } ?? []
     warnings += keySpace.map { TreeReview.unusedStagedPatterns(settings, $0) } ?? []
     warnings += keySpace.map { TreeReview.unusedOwners(in: settings, given: $0) } ?? []
+    warnings += keySpace.map { TreeReview.unusedProtection(in: settings, given: $0) } ?? []
     warnings += TreeReview.namespacesWithoutLayers(settings, in: tree)
     warnings += tree.files.compactMap { AccessReview.misplaced($0, in: tree, by: rules) }
     unpublished = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }
@@ -107,6 +108,19 @@ public struct TreeReview: Sendable {
         hint: owners.prefix.text.contains("*")
           ? "an entry is a prefix, not a pattern: list each prefix"
           : "write the start of a key in full, including the source's prefix")
+    }
+  }
+
+  /// Returns a warning for each pattern of `protect` without keys. After a typo there, the intended ones can be deleted.
+  private static func unusedProtection(in settings: Settings, given keys: KeySpace) -> [Diagnostic]
+  {
+    guard settings.only.isAll else { return [] }
+    return settings.protected.filter { entry in !keys.items.contains { entry.covers($0.key) } }.map
+    {
+      Diagnostic(
+        .configUnused, .warning, at: $0.span,
+        "no key matches '\($0.pattern.pattern)', so it protects nothing",
+        hint: "write the full key, including the source's prefix; '**' matches all keys below one")
     }
   }
 

@@ -1,6 +1,6 @@
 package import ConfigModel
 
-/// The warnings about what a change takes out of layers and schemas. They refuse nothing, so the reconciler doesn't look for them.
+/// The warnings about what a change takes out of schemas, and about merges. They refuse nothing, so the reconciler doesn't look for them.
 package enum ChangeReview {
   /// - Parameter compilation: that of the new tree.
   /// - Returns: no warnings if either tree has errors.
@@ -12,7 +12,7 @@ package enum ChangeReview {
       !differences.isEmpty
     else { return [] }
     return BaseSchemas.warnings(from: old, to: new, cache: cache)
-      + removals(among: differences, from: old, to: new, compiledAs: compilation, cache: cache)
+      + lostSchemas(among: differences, from: old, to: new, compiledAs: compilation, cache: cache)
   }
 
   /// Returns the warnings about a branch's overrides whose default its base has removed since the branch began.
@@ -45,32 +45,18 @@ package enum ChangeReview {
     warning.code != .schemaIncompatible
   }
 
-  private static func removals(
+  private static func lostSchemas(
     among differences: [SourceTree.Difference], from old: SourceTree, to new: SourceTree,
     compiledAs compilation: Compilation, cache: CompileCache
   ) -> [Diagnostic] {
     let added: Set<String> = Set(differences.filter { $0.old == nil }.map(\.path))
-    guard
-      compilation.settings.hasLayers || readSettings(old)?.hasLayers == true
-        || !added.isEmpty && compilation.settings.files.contains(where: { $0.schema != nil }),
+    guard !added.isEmpty, compilation.settings.files.contains(where: { $0.schema != nil }),
       let newKeys: KeySpace = compilation.keySpace,
-      case let before = compileValues(old, cache: cache), let oldKeys: KeySpace = before.keySpace
+      let oldKeys: KeySpace = compileValues(old, cache: cache).keySpace
     else { return [] }
     // A filter narrows the prefix of a compilation's settings.
-    let settings: Settings = readSettings(new) ?? compilation.settings
-    let guarded = Set(
-      compilation.diagnostics.filter { $0.code == .composeRemoved }.map(\.span.file))
-    let lost: [Diagnostic] = LostLayers(filesIn: new, since: old, settings: settings, cache: cache)
-      .diagnostics(from: oldKeys, to: newKeys, severity: .warning)
-      .filter { !guarded.contains($0.span.file) }
-    let orphans = OrphanedOverrides(
-      from: (old, before.settings), to: (new, settings), cache: cache.unfiltered)
-    return lost + orphans.warnings(besides: guarded.union(lost.map(\.span.file)))
-      + LostSchemas.warnings(
-        from: (old, oldKeys), to: (new, newKeys), adding: added, settings: settings, cache: cache)
+    return LostSchemas.warnings(
+      from: (old, oldKeys), to: (new, newKeys), adding: added,
+      settings: readSettings(new) ?? compilation.settings, cache: cache)
   }
-}
-
-extension Settings {
-  fileprivate var hasLayers: Bool { !layers.isEmpty || !compositions.isEmpty }
 }

@@ -11,7 +11,8 @@ enum ConflictMarkers {
     return [
       Diagnostic(
         .textConflict, .warning, at: SourceSpan(file: file, start: start, end: start),
-        "the file contains the markers of a merge conflict", hint: "resolve the conflict")
+        "the file contains the markers of a merge conflict", hint: "resolve the conflict"
+      ).asMistake()
     ]
   }
 }

@@ -26,7 +26,11 @@ enum ContentReview {
       return NearPaths(among: group.map { outlines[$0] }) { layers[Int($0)] }.warnings
     }
     var reported: Set<SourceSpan> = []
-    return outlines.flatMap(\.warnings).uniqueFindings()
+    let own: [Diagnostic] = outlines.flatMap(\.warnings).uniqueFindings()
+    let strings: Set<SourceSpan> =
+      own.contains { $0.code == .textBoolean }
+      ? BooleanWords.declaredStrings(in: tree, cache: cache) : []
+    return own.filter { $0.code != .textBoolean || !strings.contains($0.span) }
       + (overrides + related).joined().filter { reported.insert($0.span).inserted }
   }
 
@@ -53,8 +57,13 @@ extension Compilation {
     let policies: [Diagnostic] =
       keySpace == nil
       ? [] : PolicyStage.warnings(in: tree, settings: settings, cache: cache.unfiltered)
-    return
-      (diagnostics + review.warnings + policies + content.filter { !unknownKeys.contains($0.span) })
-      .withoutQuotedSecrets.sortedByPlace()
+    // The compilation has reported those that are mistakes.
+    let mistakes: [SourceSpan: [Diagnostic]] = Dictionary(
+      grouping: diagnostics.filter { $0.mistake != nil }, by: \.span)
+    let reviewed: [Diagnostic] =
+      (review.warnings + policies + content.filter { !unknownKeys.contains($0.span) }).filter {
+        mistakes[$0.span]?.map(\.code).contains($0.code) != true
+      }
+    return (diagnostics + reviewed).withoutQuotedSecrets.sortedByPlace()
   }
 }

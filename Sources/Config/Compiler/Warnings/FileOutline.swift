@@ -27,7 +27,9 @@ struct FileOutline: Sendable {
       case .documents(let members): members.map(\.value)
       case .raw, .nothing: []
       }
-    warnings = Array(values.flatMap(MalformedURLs.warnings).prefix(CompilerLimits.lineWarnings))
+    warnings =
+      Array(values.flatMap(MalformedURLs.warnings).prefix(CompilerLimits.lineWarnings))
+      + values.flatMap(BooleanWords.warnings).prefix(CompilerLimits.lineWarnings)
     let isSpring: Bool = file.reading.convention == .spring
     hasRelaxedNames = isSpring
     let whole: [ConfigValue] = isSpring ? values.map(Self.asProperties) : values

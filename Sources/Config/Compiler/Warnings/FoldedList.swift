@@ -21,6 +21,7 @@ enum FoldedList {
         + ", or quote the string if this is intended",
       related: [
         .init(SourceSpan(file: span.file, start: span.end, end: span.end), "the string ends here")
-      ])
+      ]
+    ).asMistake(value)
   }
 }

@@ -1,20 +1,26 @@
 import ConfigModel
 
-/// Warnings about an override that probably doesn't do what its author meant. They quote no values.
+/// Warnings about an override that probably doesn't do what its author meant.
 enum OverrideSlips {
   /// - Parameter depth: the levels of maps that are merged.
   static func find(in high: ConfigValue, over low: ConfigValue, depth: Int = .max) -> [Diagnostic] {
-    guard depth > 0, high.isMap, low.isMap else { return [] }
+    guard high.isMap, low.isMap else { return [] }
     var inherited = MemberTable(low.members)
     var found: [Diagnostic] = []
-    for member in high.members where member.value.isMap || member.value.isNull {
+    for member in high.members
+    where member.value.isMap || member.value.isNull || TypeSlips.isSuspect(member.value) {
       guard
         let lower: ConfigValue.Member = inherited.position(of: member.key).map({ inherited[$0] })
       else { continue }
-      found += find(in: member.value, over: lower.value, depth: depth - 1)
-      found += implicitNull(member, over: lower).map { [$0] } ?? []
+      if member.value.isMap {
+        found += find(in: member.value, over: lower.value, depth: depth - 1)
+      } else if !member.value.isNull {
+        found += TypeSlips.find(in: member.value, namedAt: member.keySpan, over: lower.value)
+      } else if depth > 0 {
+        found += implicitNull(member, over: lower).map { [$0] } ?? []
+      }
     }
-    return Array(found.prefix(CompilerLimits.lineWarnings))
+    return Array(found.prefix(CompilerLimits.mistakesPerFile))
   }
 
   /// Returns a warning if a name without a value takes an inherited value away.
@@ -28,7 +34,8 @@ enum OverrideSlips {
       .nullImplicit, .warning, at: member.keySpan,
       "'\(member.key)' has no value, which deletes the inherited one",
       hint: "remove the line to inherit, or write 'null' if this is intended",
-      related: [.init(lower.keySpan, "inherited from here")])
+      related: [.init(lower.keySpan, "inherited from here")]
+    ).asMistake()
   }
 
   /// Returns a warning for each name such as `server.port` beside `server: {port: 80}`.

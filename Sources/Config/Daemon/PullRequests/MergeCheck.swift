@@ -63,12 +63,6 @@ struct MergeCheck: Sendable {
     {
       return status(.success, "no changes to the configuration")
     }
-    // The reconciler would accept the merge, but nobody who reviews it sees this source's keys change.
-    if let rejected: CommitFacts = verdict.exposedRejection {
-      return status(
-        .failure,
-        "it would publish the rejected commit \(rejected.shortDescription); revert that first")
-    }
     var errors: [Diagnostic] = verdict.errorsBesideSignatures
     if errors.isEmpty, let old: KeySpace = try keys(of: tip),
       let new: KeySpace = try keys(of: result),

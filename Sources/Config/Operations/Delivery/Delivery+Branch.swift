@@ -10,7 +10,7 @@ extension Delivery {
     let followed: String? = selection.branch ?? site.status?.branch
     if site.status == nil, !site.hasIgnoredDev {
       tell(
-        "note: rejected commits were not checked\(group.others.isEmpty ? "" : " in the current cluster"), because the cluster "
+        "note: the live state was not checked\(group.others.isEmpty ? "" : " in the current cluster"), because the cluster "
           + (site.isClusterSilent ? "can't be read" : "has no source for this repository")
       )
     }

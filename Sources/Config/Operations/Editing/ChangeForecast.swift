@@ -12,7 +12,7 @@ package struct ChangeForecast: Sendable {
 
   /// Its key space is nil if the commit's files, author or signature would be refused.
   package private(set) var compilation: Compilation
-  /// The changes of refused or rejected commits that go live with this one.
+  /// The changes of refused commits that go live with this one.
   package private(set) var carried: [VisibleChange] = []
   package private(set) var warnings: [String] = []
   /// The freeze that would hold the commit.

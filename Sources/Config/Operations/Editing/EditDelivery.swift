@@ -83,7 +83,7 @@ package struct EditDelivery {
 
   /// Makes the edit on top of the branch, and writes its commit without adding it to a branch.
   ///
-  /// - Throws: `InvalidEdit` or `OperationError` if a source would refuse it, or has rejected a commit that it would publish.
+  /// - Throws: `InvalidEdit` or `OperationError` if a source would refuse it.
   package func plan() async throws -> Plan { try await plan(onto: remote.tip) }
 
   /// Pushes or proposes the commit. If another push comes first, the plan is replaced.
@@ -106,9 +106,6 @@ package struct EditDelivery {
       message: edit.message(with: message))
     plan.newCommit = commit
     try await validate(commit, of: &plan)
-    let rejections = try await reach.rejections(publishedBy: commit, in: repository, cache: cache)
-    if let first: ReachedSources.Rejection = rejections.found.first { throw first.refusal }
-    for warning in rejections.warnings { delivery.tell("warning: " + warning) }
     return plan
   }
 

@@ -1,30 +1,11 @@
-package import Checkout
-package import Compiler
+import Checkout
 package import GitSource
 import Reconciler
-package import RecordModel
+import RecordModel
 package import Records
 
 /// The sources that a commit reaches: all of the same repository and directory, in every cluster that the command can see.
 package struct ReachedSources: Sendable {
-  /// A commit that a person has rejected in a source, and that a new commit would publish there.
-  package struct Rejection: Sendable {
-    package let commit: CommitFacts
-    package let source: ReachedSource
-
-    package var warning: String {
-      "this would make the changes of the rejected commit \(commit.shortDescription) live in source \(source.label)"
-    }
-
-    package var refusal: OperationError {
-      OperationError(
-        .refused,
-        "nothing was written, because \(warning). "
-          + source.addressing(
-            "Revert it first, with 'configsync rollback \(commit.commit.short) --push'"))
-    }
-  }
-
   /// The chosen sources come first, then the rest of the current cluster, and then the other clusters.
   package private(set) var all: [ReachedSource]
   /// The other clusters that could not be read.
@@ -74,42 +55,9 @@ package struct ReachedSources: Sendable {
   /// The source that the command was given or has found; nil if there is none.
   var chosen: ReachedSource? { hasChosenSource ? all.first : nil }
 
-  /// The sources besides `chosen`.
-  package var others: [ReachedSource] { Array(all.dropFirst(hasChosenSource ? 1 : 0)) }
-
   /// The warnings about sources that could not be listed.
   package var warnings: [String] {
-    (peerFailure.map { ["the rejections of other sources were not checked: " + $0] } ?? [])
+    (peerFailure.map { ["other sources were not checked: " + $0] } ?? [])
       + gaps.map(\.warning)
-  }
-
-  /// Returns the rejected commits that a new one would publish, even where it changes no key.
-  ///
-  /// - Parameter sources: nil for all.
-  /// - Returns: also a warning for each source that could not be checked.
-  package func rejections(
-    publishedBy commit: CommitID, among sources: [ReachedSource]? = nil,
-    in repository: GitRepository, cache: CompileCache
-  ) async throws -> (found: [Rejection], warnings: [String]) {
-    var found: [Rejection] = []
-    var warnings: [String] = []
-    for source in sources ?? all where source.status.head != nil {
-      let unchecked: String = "the rejections of source \(source.label) were not checked: "
-      guard source.status.isContained(in: commit, of: repository) else {
-        if source.id != chosen?.id {
-          warnings.append(unchecked + "its live commit is not in this clone's branch")
-        }
-        continue
-      }
-      do {
-        let rejected: CommitFacts? = try await source.review(in: repository, cache: cache) {
-          try await $0.rejectedCommit(publishedBy: $0.source.resolve(commit.text))
-        }
-        if let rejected { found.append(Rejection(commit: rejected, source: source)) }
-      } catch  where source.id != chosen?.id {
-        warnings.append(unchecked + "\(error)")
-      }
-    }
-    return (found, warnings)
   }
 }

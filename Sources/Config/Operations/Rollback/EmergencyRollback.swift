@@ -40,18 +40,13 @@ package struct EmergencyRollback: Sendable {
     try source.checkIsCaughtUp()
     let named: Int64? = try await source.revision(namedBy: request, in: clone)
     let reader: TimelineReader = source.timeline()
-    let only: KeyFilter = status.scope.only
-    if named == nil,
-      try await reader.first(where: { $0.changesKeys(matching: only) })?.origin == .emergency,
-      status.mode != .overridden
-    {
-      return
-    }
+    if named == nil, try await isRepeated(in: reader) { return }
     if !request.isRestore, try await planTakeover(at: named, of: source, in: reader, reading: read)
     {
       return
     }
-    let target = try await RollbackTarget(of: request, at: named, in: reader, only: only)
+    let target = try await RollbackTarget(
+      of: request, at: named, in: reader, only: status.scope.only)
     let commit: String? = Self.commit(namedBy: request, in: clone)
     let lost: LostState? = try await LostState.find(
       for: target, of: request, named: commit, in: clone, of: source)
@@ -62,18 +57,25 @@ package struct EmergencyRollback: Sendable {
       preview.note(rotated: try await source.rotatedKeys(after: named))
       if later.isEmpty, preview.manualStep != nil { return }
     }
-    let planned: EmergencyHold = try makeHold(for: target, later: later, lost: lost)
+    let files: FileHistory? = clone.map(fileHistory)
+    let part: RevisionPart? = try await RevisionPart(
+      commit, undoing: lost == nil ? target : nil, in: source, files: files, preview: &preview)
+    let planned: EmergencyHold = try makeHold(
+      for: target, of: request, part: part?.commit, later: later, lost: lost)
     let history: StoredHistory = history(of: later + [target.restored], lost: lost, reading: read)
     let undone: [SourceTimeline.State] = target.undone == nil ? later : later.suffix(1)
     let kept: [SourceTimeline.State] = later.dropLast(undone.count)
     (changes, marks) = try await history.changes(undoing: undone, keeping: kept)
+    if let part { (changes, marks) = try part.limiting(changes, marks: marks) }
+    if request.keepsSecrets {
+      let secrets = await KeptSecrets(
+        live: status.liveFiles, earlier: target.restored.files, result: planned.files, in: files)
+      secrets.keep(in: &changes, marks: &marks, preview: &preview)
+    }
     if target.undone == nil {
       try await noteReach(
         ofRestoring: target.restored.revision, undoing: undone, in: history, of: source)
     } else {
-      if lost == nil {
-        try await checkScope(of: commit, at: planned.revision + 1, in: source.records)
-      }
       try await check(keeping: kept, in: history, isForced: request.isForced)
     }
     try await noteSecrets(since: target.restored.revision, of: source, for: request)
@@ -126,6 +128,17 @@ package struct EmergencyRollback: Sendable {
         .refused, "the source changed concurrently; check 'configsync log', and retry")
     }
     return Outcome(revision: revision, hasReleasedCanaries: isReleased)
+  }
+
+  /// Returns true if the latest change is an emergency rollback that is still in force.
+  private func isRepeated(in reader: TimelineReader) async throws -> Bool {
+    try await reader.first { $0.changesKeys(matching: status.scope.only) }?.origin == .emergency
+      && status.mode != .overridden
+  }
+
+  private func fileHistory(of clone: GitRepository) -> FileHistory {
+    FileHistory(
+      of: GitConfigSource(clone), cache: CompileCache().publishing(only: status.scope.only))
   }
 
   /// Plans to undo a source's only change, if it has replaced existing keys, as in a handover.
@@ -213,34 +226,10 @@ package struct EmergencyRollback: Sendable {
     preview.warnings += try await source.warnings(aboutUndoing: undone, besides: [])
   }
 
-  /// Only Git can take one of several commits out of a revision.
-  private mutating func checkScope(
-    of named: String?, at revision: Int64, in records: RecordReader
-  ) async throws {
-    var cursor: AuditCursor = records.commits(
-      .older, than: revision + 1, of: status.name, pageSize: 1)
-    guard let record: CommitRecord = try await cursor.next()?.applied,
-      record.contributions.count > 1
-    else { return }
-
-    guard record.facts.commit.text.hasPrefix(named ?? "") else {
-      throw OperationError(
-        .refused,
-        "that commit went live with others, and an emergency rollback undoes a whole revision. To undo all of them, name revision \(revision)"
-      )
-    }
-    preview.warnings.append(
-      "this undoes all commits of revision \(revision): "
-        + shortList(
-          of:
-            record.contributions.map(\.facts.shortDescription)
-        ))
-  }
-
-  private func makeHold(for target: RollbackTarget, later: [SourceTimeline.State], lost: LostState?)
-    throws
-    -> EmergencyHold
-  {
+  private func makeHold(
+    for target: RollbackTarget, of request: RollbackRequest, part: CommitID?,
+    later: [SourceTimeline.State], lost: LostState?
+  ) throws -> EmergencyHold {
     guard let first: SourceTimeline.State = later.last, let head = status.head,
       let live: LiveFiles = status.liveFiles
     else {
@@ -266,10 +255,11 @@ package struct EmergencyRollback: Sendable {
       headRevision: head.revision,
       release: status.mode == .suspended || status.restore != nil ? .afterResume : .onAgreement)
     let start: LiveFiles = target.undone == nil && !isAhead ? LiveFiles(head.commit) : live
-    hold.files = start.adding(
-      LiveFiles.Rollback(
-        emergencyFrom: target.undone?.files ?? start,
-        to: lost.map { LiveFiles($0.commit) } ?? target.restored.files))
+    var rollback = LiveFiles.Rollback(
+      emergencyFrom: target.undone?.files ?? start,
+      to: lost.map { LiveFiles($0.commit) } ?? target.restored.files, part: part)
+    rollback.keepsSecrets = request.keepsSecrets ? true : nil
+    hold.files = start.adding(rollback)
     hold.lostCommit = lost?.commit
     let undone: [Int64] =
       target.undone == nil
@@ -296,7 +286,7 @@ package struct EmergencyRollback: Sendable {
       RollbackPreview.Change(key: $0.name, old: $1[0], new: $1[1])
     }
     let changed = Set(changes.map(\.key))
-    preview.notes = marks.map { Array($0.key.dropFirst(TypeMark.prefix.utf8.count)) }.filter {
+    preview.notes += marks.map { Array($0.key.dropFirst(TypeMark.prefix.utf8.count)) }.filter {
       !changed.contains($0)
     }
     .map { "restores the type of " + String(decoding: $0, as: UTF8.self) }

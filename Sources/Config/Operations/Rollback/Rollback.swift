@@ -61,7 +61,8 @@ package struct Rollback {
       steps = [(state, LiveFiles(parent), .kept, cache.only)]
       message = Rollback.message(restoring: try repository.facts(of: earlier))
     case .revert(let state, let previous):
-      let facts: CommitFacts = try repository.facts(of: state.latestCommit)
+      let facts: CommitFacts = try repository.facts(
+        of: previous?.rollbacks.last?.part ?? state.latestCommit)
       guard let before: LiveFiles = previous ?? facts.parents.first.map({ LiveFiles($0) }) else {
         throw GitError.missingParent(commit: facts.commit.short)
       }
@@ -155,7 +156,7 @@ package struct Rollback {
     throw OperationError(
       .refused,
       "nothing was written, because \(shortList(of: widenedFiles)) would be encrypted for a SOPS recipient again that has been removed. "
-        + "Set the earlier values with 'sops set', or restore them with --emergency --reason TEXT. With --to, --keep-secrets leaves the file as it is. If the removal was the mistake, add --force"
+        + "Set the earlier values with 'sops set', or restore them with --emergency --reason TEXT. If the removal was the mistake, add --force"
     )
   }
 

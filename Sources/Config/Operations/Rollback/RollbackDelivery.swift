@@ -115,10 +115,6 @@ package struct RollbackDelivery {
         "the cluster doesn't respond, so all keys of the repository are restored, whichever source publishes them"
       )
     }
-    // Another environment's rejection must not block a rollback.
-    let rejections = try await reach.rejections(
-      publishedBy: decision.commit, among: reach.others, in: repository, cache: CompileCache())
-    decision.preview.warnings += rejections.found.map(\.warning) + rejections.warnings
     return decision
   }
 

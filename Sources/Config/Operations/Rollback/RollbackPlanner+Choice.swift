@@ -113,12 +113,49 @@ extension RollbackPlanner {
       return own
     }
     if state.commit == commit, shared.allSatisfy({ $0.keys == [] }) { return whole }
-    guard !request.isForced else { return own }
+    return try await choice(
+      taking: own, outOf: state, after: target.restored.files, or: whole)
+  }
+
+  /// Returns the keys of one commit to their values before its revision, since its parent's were never live.
+  private func choice(
+    taking part: Choice, outOf state: SourceTimeline.State, after before: LiveFiles,
+    or whole: Choice
+  ) async throws -> Choice {
+    let commit: CommitID = part.commit
+    var own: Choice = part
+    guard
+      let without: LiveFiles = try await history.files(
+        undoing: commit, in: state.files, after: before)
+    else {
+      try await checkSecretsStay(undoing: state, after: before, for: commit)
+      var all: Choice = whole
+      all.notes = [
+        "the change of \(commit.short) can't be kept apart from the other commits of revision \(state.revision), so this undoes all of them"
+      ]
+      return all
+    }
+    own.goal = .revert(state.files, previous: without)
+    own.notes = [
+      "\(commit.short) went live with other commits, so its keys return to their values before revision \(state.revision)"
+    ]
+    return own
+  }
+
+  /// Refuses to undo a revision in place of one commit if another commit may have rotated a secret in it.
+  private func checkSecretsStay(
+    undoing state: SourceTimeline.State, after before: LiveFiles, for commit: CommitID
+  ) async throws {
+    guard let old: KeySpace = try await history.keys(of: before),
+      let new: KeySpace = try await history.keys(of: state.files),
+      let change = KeySpaceDiff(from: old, to: new).changes.first(where: {
+        $0.new.hasSecret(replacing: $0.old)
+      })
+    else { return }
     throw OperationError(
       .refused,
-      "nothing was written, because undoing only \(commit.short) would give values that were not live before it. "
-        + "It went live with other commits: to undo all of them, run 'configsync rollback \(state.revision)'"
-    )
+      "nothing was written, because the change of \(commit.short) can't be kept apart from the other commits of revision \(state.revision), "
+        + "which replaced the secret of \(change.key). To undo all of them, name that revision")
   }
 
   /// Refuses a commit inside a revision if it has a value that was live neither before nor with that revision.

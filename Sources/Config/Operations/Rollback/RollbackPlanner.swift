@@ -85,12 +85,10 @@ package struct RollbackPlanner {
     if !request.isRestore, !rollback.changesNothing {
       decision.change = LiveFiles.Rollback(commit: decision.commit, parent: tip)
     }
-    return try await checked(forecasting(decision), of: rollback, after: live)
+    return try await checked(forecasting(decision), of: rollback)
   }
 
-  private func checked(_ planned: Decision, of rollback: Rollback, after live: LiveFiles?)
-    async throws -> Decision
-  {
+  private func checked(_ planned: Decision, of rollback: Rollback) async throws -> Decision {
     var decision: Decision = planned
     // Like the forecast, this prediction may fail without stopping the rollback.
     decision.denials =
@@ -107,7 +105,6 @@ package struct RollbackPlanner {
     if request.isForced {
       decision.refusal = nil
     } else {
-      try await checkRejections(in: rollback, after: live, decision: decision)
       try await source?.checkTransaction(of: decision.ownKeys.count)
     }
     return decision
@@ -213,9 +210,10 @@ package struct RollbackPlanner {
     let others: [ReturningSecret] = secrets.returning(in: result).filter {
       !waiting.map(\.key).contains($0.key)
     }
-    try preview.note(
-      returning: waiting + others, for: request, hint: ". To leave it as it is, add --keep-secrets")
-    preview.note(kept: request.keepsSecrets ? secrets.changed : [])
+    let returning: [ReturningSecret] = waiting + others
+    try preview.note(returning: returning, for: request)
+    preview.note(
+      kept: secrets.changed.filter { request.keepsSecrets && !returning.map(\.key).contains($0) })
   }
 
   /// Returns nil if the live files are unknown, or not part of this branch.
@@ -297,18 +295,16 @@ package struct RollbackPlanner {
   private func message(of rollback: Rollback, approving approvals: [Approval]) -> String {
     var message: String = rollback.message
     // A squash may keep only the title.
-    let consents: String =
-      (request.allowsPrune ? " [allow-prune]" : "")
-      + (request.allowsPlaintext ? " [allow-plaintext]" : "")
+    let waivers: [Waiver] =
+      (request.allowsPrune ? [.prune] : []) + (request.allowsPlaintext ? [.plaintext] : [])
+    let consents: String = waivers.map { " " + $0.tag }.joined()
     message.insert(contentsOf: consents, at: message.firstIndex(of: "\n") ?? message.endIndex)
     if let reason: String = request.reason {
       message += "\nReason: \(oneLine(reason, bytes: CommitFacts.bodyBytes))\n"
     }
-    if request.allowsPrune || request.allowsPlaintext || !approvals.isEmpty { message += "\n" }
+    if !waivers.isEmpty || !approvals.isEmpty { message += "\n" }
     if !approvals.isEmpty { message += Approval.line(for: approvals) + "\n" }
-    if request.allowsPrune { message += "Configsync-Allow-Prune: true\n" }
-    if request.allowsPlaintext { message += "\(Declassification.trailer): true\n" }
-    return message
+    return message + waivers.map { $0.trailer + ": true\n" }.joined()
   }
 
   private func checkOutcome(of rollback: Rollback) throws {
@@ -328,13 +324,17 @@ package struct RollbackPlanner {
 
   /// Undoing a commit of code must not pass for the rollback of the change before it.
   private func checkHadEffect(_ choice: Choice, reverting goal: Rollback.Goal) async throws {
+    var base: CommitID = choice.commit
+    if case .revert(let revision, let previous) = goal, previous?.rollbacks.last?.part != nil {
+      base = revision.commit
+    }
     guard let source,
-      try await Rollback(goal, onto: choice.commit, in: repository, cache: cache).changesNothing
+      try await Rollback(goal, onto: base, in: repository, cache: cache).changesNothing
     else { return }
     if !cache.only.isAll {
       let whole = try await Rollback(
-        goal, onto: choice.commit, in: repository, cache: cache.unfiltered)
-      let others: [ConfigPath] = try keysOfOtherSources(from: choice.commit, to: whole.files)
+        goal, onto: base, in: repository, cache: cache.unfiltered)
+      let others: [ConfigPath] = try keysOfOtherSources(from: base, to: whole.files)
       guard others.isEmpty else {
         throw OperationError(
           .unknown,
@@ -350,22 +350,5 @@ package struct RollbackPlanner {
       "nothing was rolled back, because commit \(choice.commit.short) changed no configuration of source \(source.status.name)"
         + (latest.map { ". Its latest change is revision \($0): see 'configsync show \($0)'" } ?? "")
     )
-  }
-
-  private func checkRejections(in rollback: Rollback, after live: LiveFiles?, decision: Decision)
-    async throws
-  {
-    guard !request.isRestore, !decision.isIsolated, let live,
-      let rejected: CommitFacts = try await review().rejectedCommit(
-        publishedBy: rollback.files,
-        upTo: DirectoryHistory(of: repository).nearest(to: rollback.parent),
-        after: live.commit)
-    else { return }
-    throw OperationError(
-      .refused,
-      "nothing was written, because the rollback would make the changes of the rejected commit "
-        + "\(rejected.commit.short) live. To revert those too, add --with-waiting. "
-        + (readSettings(try repository.tree(of: live.commit))?.rollbacks == .always
-          ? RollbackRefusal.emergencyAdvice : RollbackRefusal.alwaysAdvice))
   }
 }

@@ -50,9 +50,9 @@ package struct RollbackPreview: Sendable {
         ("the source is suspended, so the rollback waits for 'configsync resume'", bypass)
       case .frozen(let freeze):
         ("changes are frozen until \(freeze.endText), so the rollback waits", advice)
-      case .failedRollout(let commit):
+      case .held(let commit):
         (
-          "the rollback waits behind commit \(commit.short), whose rollout has failed; --with-waiting reverts that too",
+          "the rollback waits behind commit \(commit.short), which was rejected or failed its rollout; --with-waiting reverts that too",
           advice
         )
       default: nil
@@ -97,27 +97,33 @@ package struct RollbackPreview: Sendable {
     )
   }
 
-  /// - Throws: `OperationError` if the request wants to keep the secrets as they are.
-  mutating func note(
-    returning secrets: [ReturningSecret], for request: RollbackRequest, hint: String = ""
-  ) throws {
+  /// - Throws: `OperationError` if the request wants to keep one of the secrets as it is.
+  mutating func note(returning secrets: [ReturningSecret], for request: RollbackRequest) throws {
     // A secret that was removed may have been replaced under another key.
-    guard !request.keepsSecrets || secrets.isEmpty else {
+    let kept: [ReturningSecret] = secrets.filter {
+      request.keepsSecrets && ($0.isReplaced || request.secrets == .kept)
+    }
+    guard kept.isEmpty else {
       throw OperationError(
         .refused,
-        "the secrets of \(shortList(of: secrets.map(\.key))) can't be kept apart from the other values. Roll back single revisions instead"
+        "the secrets of \(shortList(of: kept.map(\.key))) can't be kept apart from the other values. Roll back single revisions instead"
+          + (request.secrets == .kept
+            ? ""
+            : ", or add --emergency --reason TEXT, which keeps them. To bring back the earlier ones, add --restore-secrets")
       )
     }
     warnings += secrets.map { secret in
       "the earlier secret of \(secret.key) returns, which \(secret.commit.map { "commit " + $0.short } ?? "a later commit may have") "
-        + (secret.isReplaced ? "replaced" + hint : "replaced or removed")
+        + (secret.isReplaced ? "replaced" : "replaced or removed")
     }
   }
 
   mutating func note(kept keys: [String]) {
     guard !keys.isEmpty else { return }
-    manualStep = "To restore the secrets too, omit --keep-secrets"
-    notes.append("secrets that stay as they are: " + shortList(of: keys))
+    manualStep = "To restore the secrets too, add --restore-secrets"
+    notes.append(
+      "secrets that stay as they are: \(shortList(of: keys)). To bring back the earlier ones, add --restore-secrets"
+    )
   }
 
   mutating func note(rotated keys: [String]) {

@@ -27,8 +27,8 @@ package struct RollbackRefusal: Sendable {
     let codes = Set(errors.map(\.code))
     var history = CommitHistory(by: nil) { $0 == 1 ? live : nil }
     history.isExemptRollback = true
-    let policy: RollbackPolicy = readSettings(live)?.rollbacks ?? .checked
-    if codes.contains(.secretDeclassified) {
+    let policy: RollbackPolicy = (readSettings(live) ?? Settings()).rollbacks
+    if codes.contains(where: { $0.waiver == .plaintext }) {
       remedy = "To publish the value in plaintext again, add --allow-plaintext"
     } else if policy != .always,
       alone?.diagnostics.errorsBesideTrust.allSatisfy({ $0.code == .pruneProtected }) == true
@@ -43,7 +43,7 @@ package struct RollbackRefusal: Sendable {
         "Only owners and the people in 'onCall' may roll back keys, and only owners may roll back "
         + "permissions (--to leaves those as they are). With --pull-request, an owner can approve it. "
         + Self.emergencyAdvice
-    } else if codes.isSubset(of: [.pruneLimit, .pruneEmpty]) {
+    } else if codes.allSatisfy({ $0.waiver == .prune }) {
       remedy = "To delete these keys, add --allow-prune"
     } else if !errors.allSatisfy(\.mayBeWaivedForRollback)
       || compile(files, after: history, cache: cache).keySpace == nil

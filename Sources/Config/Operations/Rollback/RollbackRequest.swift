@@ -10,14 +10,22 @@ package struct RollbackRequest: Hashable, Sendable {
     case restore(HistoryPoint)
   }
 
+  /// The treatment of the secrets that have changed since a restored state.
+  package enum Secrets: Hashable, Sendable {
+    /// A replaced secret stays as it is, and a removed one returns.
+    case keptUnlessRemoved
+    /// No earlier secret may return.
+    case kept
+    case restored
+  }
+
   package var goal: Goal
   package var reason: String?
   /// Also reverts the commits that are not live yet.
   package var revertsWaiting: Bool = false
   package var allowsPrune: Bool = false
   package var allowsPlaintext: Bool = false
-  /// Leaves the secrets that were replaced since the restored state as they are.
-  package var keepsSecrets: Bool = false
+  package var secrets: Secrets = .keptUnlessRemoved
   /// Lets the return to an earlier state change the keys of other sources.
   package var allowsShared: Bool = false
   /// Skips the checks of the result.
@@ -31,6 +39,8 @@ package struct RollbackRequest: Hashable, Sendable {
     case .undo(let point), .restore(let point): point
     }
   }
+
+  var keepsSecrets: Bool { isRestore && secrets != .restored }
 
   var isRestore: Bool { if case .restore = goal { true } else { false } }
 }

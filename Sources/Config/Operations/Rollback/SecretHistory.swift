@@ -28,8 +28,8 @@ struct SecretHistory {
 
   /// The live ciphertexts that were only encrypted again.
   var unchanged: Set<String> {
-    Set(differing.filter { !isChanged($0) }.flatMap { Self.ciphertexts(of: live[$0]) })
-      .subtracting(differing.filter(isChanged).flatMap { Self.ciphertexts(of: live[$0]) })
+    Set(differing.filter { !isChanged($0) }.flatMap { live[$0].ciphertexts })
+      .subtracting(differing.filter(isChanged).flatMap { live[$0].ciphertexts })
   }
 
   /// Returns the earlier secrets that are among some keys.
@@ -43,11 +43,7 @@ struct SecretHistory {
 
   private func keysWithOtherSecrets(in keys: KeySpace) -> [ConfigPath] {
     KeySpaceDiff(from: live, to: keys).changes.filter {
-      !Self.ciphertexts(of: $0.new).isSubset(of: Self.ciphertexts(of: $0.old))
+      !$0.new.ciphertexts.isSubset(of: $0.old.ciphertexts) || $0.old.hasSecret(replacing: $0.new)
     }.map(\.key)
-  }
-
-  private static func ciphertexts(of item: KeySpace.Item?) -> Set<String> {
-    Set(item?.secret?.value.secrets.map(\.secret.written) ?? [])
   }
 }

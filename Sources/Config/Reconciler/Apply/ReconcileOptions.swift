@@ -29,6 +29,8 @@ public struct ReconcileOptions: Hashable, Sendable {
   public var history = HistoryMode.head
   /// Nil if none was given. A run then applies the whole repository, and a plan uses the source's record.
   package var scope: SourceScope?
+  /// True if nobody has named the branch, so that a source must stay on the one that it follows.
+  package var keepsBranch: Bool = false
   /// Accepts a branch that was rewritten.
   public var acceptsRewrite = false
   /// Accepts a rewritten branch even if the source no longer has the commit that the store holds.

@@ -111,6 +111,7 @@ final class SourceObserver {
     baseline.isHeld = actual.suspension?.isSuspended == true
     baseline.hasOutage = outage != nil
     try await addCatchUp(to: &baseline)
+    baseline.presumedLiveCount = presumedLiveCount(under: baseline)
     if baseline.restoring == nil || baseline.mode == .overridden {
       try await addRules(to: &baseline)
     }
@@ -136,6 +137,17 @@ final class SourceObserver {
 
   private var replayCount: Int {
     replayEnd.flatMap(waiting.lastIndex).map { $0 + 1 - waiting.startIndex } ?? 0
+  }
+
+  /// Returns the number of waiting commits that a catch-up or a replay brings back after a restore.
+  private func presumedLiveCount(under baseline: Baseline) -> Int {
+    // The record of the resumption outlasts the first revision of a replay.
+    guard let decision: SuspensionRecord = store.actual.suspension, decision.isAfterRestore == true,
+      baseline.mode != .overridden
+    else { return 0 }
+    let count: Int = max(baseline.catchUpCount, baseline.replayCount)
+    guard let known: CommitID = decision.lastLive?.commit else { return count }
+    return min(count, waiting.firstIndex(of: known).map { $0 + 1 - waiting.startIndex } ?? 0)
   }
 
   private func addRules(to baseline: inout Baseline) async throws {

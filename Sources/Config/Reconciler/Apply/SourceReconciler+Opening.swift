@@ -39,7 +39,13 @@ extension SourceReconciler {
       throw error
     }
     try await recordingStops(options) {
-      guard options.name == nil else { return }
+      guard options.name == nil else {
+        // Pipelines apply detached commits, which leave the source on its branch.
+        if options.keepsBranch, source.branch != nil, source.branch != "HEAD" {
+          try await checkBranch(of: name)
+        }
+        return
+      }
       try await checkName(name)
       if let known = memory.name, known != name {
         throw ReconcileError.renamed(from: known, to: name)
@@ -74,16 +80,22 @@ extension SourceReconciler {
   ///
   /// - Throws: `ReconcileError.unnamed` or `.otherBranch`.
   private func checkName(_ name: String) async throws {
-    let reader = StateReader(target: target, source: name)
-    if let head = try await reader.head() {
-      guard
-        let follows: String = source.otherBranch(
-          than: try await reader.record(of: head.commit)?.branch)
-      else { return }
-      throw ReconcileError.otherBranch(source: name, follows: follows, branch: source.branch)
-    }
-    let others = try await reader.heads().keys.sorted()
+    guard try await !checkBranch(of: name) else { return }
+    let others = try await StateReader(target: target, source: name).heads().keys.sorted()
     if !others.isEmpty { throw ReconcileError.unnamed(name, others: others) }
+  }
+
+  /// - Returns: false if the store has no source of this name.
+  /// - Throws: `ReconcileError.otherBranch`.
+  @discardableResult
+  private func checkBranch(of name: String) async throws -> Bool {
+    let reader = StateReader(target: target, source: name)
+    guard let head = try await reader.head() else { return false }
+    guard
+      let follows: String = source.otherBranch(
+        than: try await reader.record(of: head.commit)?.branch)
+    else { return true }
+    throw ReconcileError.otherBranch(source: name, follows: follows, branch: source.branch)
   }
 
   /// The relation of this source to the one that the store has under the same name.

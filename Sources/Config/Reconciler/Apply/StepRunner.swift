@@ -294,7 +294,17 @@ final class StepRunner {
     let silent: Set<CommitID> = await unrelated.commits(of: publication)
     var marked: Publication = publication
     marked.isUnrelated = silent.contains(facts.commit)
-    let (revision, plan) = try await writer.write(marked, with: writes)
+    // No earlier commit shows which mistakes of a first sync or a catch-up were live.
+    let isExempt: Bool = store.actual.head == nil || store.actual.restore != nil
+    let written = try await writer.write(marked, with: writes)
+    let revision: Int64 = written.0
+    var plan: Plan = written.1
+    plan.warnings = Array(
+      publication.verdict.compilation.diagnostics.filter {
+        $0.code == .secretInconsistent
+          || $0.mistake != nil && $0.severity == .warning
+            && (isExempt || publication.verdict.presumesLive)
+      }.prefix(BacklogLimits.warnings))
     conflicts = 0
     report.applied += announced.count + 1
     for facts in announced {

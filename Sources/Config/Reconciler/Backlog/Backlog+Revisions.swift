@@ -19,19 +19,12 @@ extension Backlog {
     var groups: [[PendingRevision]] = []
     var open: [PendingRevision] = []
     var store: KeySpace = stored
-    var rejected: [KeySpaceDiff.Change] = []
     for (index, commit) in commits.enumerated() {
-      rejected += commit.rejectedEdits
       guard let revision: PendingRevision = commit.revision, let keys: KeySpace = commit.keys else {
         continue
       }
       open.append(revision)
-      // The next ordinary commit publishes a rejected one's changes, but a rollback must not.
-      if baseline.policy != .always || !commit.isRollback { rejected = [] }
-      let carriesRejected: Bool = rejected.contains {
-        ValueEdit($0).separates(keys.part(at: $0.key), from: store.part(at: $0.key))
-      }
-      guard commit.includesRollbacks || baseline.mode == .overridden, !carriesRejected,
+      guard commit.includesRollbacks || baseline.mode == .overridden,
         index + 1 >= baseline.catchUpCount,
         index < baseline.replayCount || !later.takeBack(from: store, to: keys, after: index)
       else { continue }

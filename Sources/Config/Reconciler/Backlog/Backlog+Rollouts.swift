@@ -26,7 +26,7 @@ struct RolloutSituation {
   var carriesRefused: Bool = false
   /// The commits that were rejected after `decision` was made, which it can't override.
   var laterRejections: Set<CommitID> = []
-  /// An aborted commit that a rewrite has removed, and the revision that has its values.
+  /// A rejected commit that a rewrite has removed, and the revision that has its values.
   var rewrite: (aborted: CommitID, heir: PendingRevision)?
 
   var hasPassed: Bool { record?.phase == .passed }
@@ -48,9 +48,6 @@ extension Backlog {
 
   /// Returns nil if no rollout is involved in what happens next.
   func rolloutStep(for revisions: [PendingRevision]) -> Step? {
-    if let rewrite = rollout.rewrite {
-      return .rollout(.transferRejection(of: rewrite.aborted, to: rewrite.heir))
-    }
     for failure in rollout.failures where isReleased(failure) { return .rollout(.forget(failure)) }
     if baseline.catchUpCount == 0, let action: RolloutAction = supersession {
       return .rollout(action)

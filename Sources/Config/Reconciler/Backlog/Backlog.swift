@@ -42,6 +42,9 @@ struct Backlog {
     if baseline.mode == .rolledBack, baseline.isHeld != revisions.isEmpty {
       return .setHeld(revisions.isEmpty)
     }
+    if let rewrite = rollout.rewrite {
+      return .rollout(.transferRejection(of: rewrite.aborted, to: rewrite.heir))
+    }
     if staging != nil, let step: Step = rolloutStep(for: revisions) { return step }
     return revisions.isEmpty ? .wait(waitReason) : .apply(applicable(of: revisions))
   }
@@ -63,7 +66,10 @@ struct Backlog {
   private var firstRollback: Step? {
     for (index, commit) in commits.enumerated() {
       guard let revert: IsolatedRevert = commit.rollback else { continue }
-      let isBroken: Bool = commits[...index].suffix(2).contains { $0.errors != nil }
+      // The revert has the errors of all commits before it that it doesn't undo.
+      let isBroken: Bool =
+        !commit.yieldsToRollbacks
+        && commits[...index].suffix(2).contains { $0.errors != nil && !$0.yieldsToRollbacks }
       if baseline.policy == .always || baseline.freeze == nil && !isBroken {
         return .rollBackFirst(revert)
       }
@@ -79,12 +85,6 @@ struct Backlog {
       return .missingRollback(revert: files.reverts.last)
     }
     guard let last: WaitingCommit = commits.last else { return .upToDate }
-    guard last.revision != nil else {
-      return holds.all.first.map { .failedRollout($0.commit) } ?? .refused
-    }
-    let hasOthers: Bool = commits.contains {
-      $0.revision != nil && (!$0.rejectedEdits.isEmpty || !$0.isRollback)
-    }
-    return hasOthers ? .rejectedCommit : .refused
+    return holds.all.first.flatMap { last.revision == nil ? .held(by: $0.commit) : nil } ?? .refused
   }
 }

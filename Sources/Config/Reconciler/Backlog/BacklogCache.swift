@@ -33,8 +33,8 @@ final class BacklogCache: @unchecked Sendable {
   var catchUp: (tip: CommitID, decisions: Set<Int64>, result: CatchUp)?
   /// The result of `BacklogReader.breakage(among:)`.
   var breakage: (tip: CommitID, commit: CommitFacts?)?
-  /// The answers of `UnrelatedCommits`, and the rejected commits that they depend on.
-  var unrelated: (rejected: Set<CommitID>, commits: [CommitID: Bool]) = ([], [:])
+  /// The answers of `UnrelatedCommits`.
+  var unrelated: [CommitID: Bool] = [:]
   /// The states of compiled commits; nil for one that has errors.
   var states: [LiveFiles: PublishedState?] = [:] {
     didSet { if states.count > BacklogLimits.historyStates { states = [:] } }
@@ -79,7 +79,7 @@ final class BacklogCache: @unchecked Sendable {
     rollbacks = [:]
     rules = nil
     breakage = nil
-    unrelated.commits = [:]
+    unrelated = [:]
     catchUp = nil
     files = live
   }

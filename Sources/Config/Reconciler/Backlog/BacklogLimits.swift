@@ -18,4 +18,6 @@ enum BacklogLimits {
   static let historyCompilations: Int = 30
   /// Cached states of applied commits. At the limit, the cache is emptied.
   static let historyStates: Int = 256
+  /// The warnings that are reported with an applied commit. `validate` lists the others.
+  static let warnings: Int = 50
 }

@@ -27,15 +27,7 @@ extension BacklogReader {
           commit.rollback = revert
         }
       }
-      let isPull: Bool = try await joinsRevert(facts, withOneOf: baseline.rejections)
-      // An operator may reject a commit because its files can't be read.
-      if isPull || baseline.rejections[id] != nil, let parent: CommitID = facts.parents.first,
-        let old: KeySpace = try? await judge.knownKeys(of: parent),
-        let new: KeySpace = try? await judge.knownKeys(of: id)
-      {
-        commit.rejectedEdits = KeySpaceDiff(from: old, to: new).changes
-      }
-      commit.isRollback = commit.rollback != nil || isPull || files.isAhead && claim != nil
+      commit.isRollback = commit.rollback != nil || files.isAhead && claim != nil
       commits.append(commit)
     }
     return commits
@@ -100,18 +92,6 @@ extension BacklogReader {
     let state: PublishedState? = try? await state(of: LiveFiles(commit))
     try Task.checkCancellation()
     return state?.keys
-  }
-
-  private func joinsRevert(_ merge: CommitFacts, withOneOf rejections: [CommitID: RejectionRecord])
-    async throws -> Bool
-  {
-    guard !rejections.isEmpty, merge.parents.count == 2,
-      try await inputs.source.facts(of: merge.parents[0]).claimsRevert
-    else { return false }
-    return try await inputs.source.commits(
-      reachableFrom: merge.parents[1], butNotFrom: merge.parents[0]
-    )
-    .contains { rejections[$0] != nil }
   }
 
   /// A rollback of staged keys must be within their `revertWindow`, as far as the records tell.

@@ -2,13 +2,13 @@ import Compiler
 import RecordModel
 
 extension BacklogReader {
-  /// Finds out whether a valid commit needs a rollout, and whether a failed one holds it.
+  /// Finds out whether a valid commit needs a rollout, and whether a rejection holds it.
   func stage(
     _ valid: PendingRevision, after chain: inout Chain, in backlog: inout Backlog,
     history: LiveHistory
   ) async throws -> WaitingCommit.Standing {
     guard var staging: Staging = backlog.staging, let files: LiveFiles = backlog.baseline.files
-    else { return .valid(valid) }
+    else { return try await passHolds(valid, in: &backlog).map { .refused([$0]) } ?? .valid(valid) }
     let live: PublishedState = backlog.live
     let isCheckout: Bool = inputs.options.followsCheckout
     if staging.followed == nil,
@@ -31,12 +31,7 @@ extension BacklogReader {
       reader: self, history: history, settings: staging.settings, live: live, files: files)
     revision.isWayBack = try await window.admits(revision, in: differences.keys.sorted())
     revision.isUnobserved = isCheckout && !revision.folders.contains(where: staging.isFollowed)
-    var state: PublishedState = revision.state
-    if !revision.isWayBack {
-      try await openAbortedSecrets(of: &backlog.holds, in: &state, of: revision.commit)
-    }
-    if let error: Diagnostic = backlog.holds.pass(
-      revision.commit, with: state, isWayBack: revision.isWayBack)
+    if let error: Diagnostic = try await passHolds(revision, in: &backlog)
       ?? (revision.passesAtOnce ? nil : revision.exposure)
     {
       return .refused([error])
@@ -62,33 +57,6 @@ extension BacklogReader {
     } catch let failure as StoreFailure where failure.cause == .permissionDenied {
       return [prefix.inside]
     }
-  }
-
-  /// Decrypts the aborted secrets whose ciphertext a commit changes, since their values may be the same.
-  private func openAbortedSecrets(
-    of holds: inout HoldList, in state: inout PublishedState, of commit: CommitID
-  ) async throws {
-    for (index, hold) in holds.all.enumerated() where hold.rejection.isByOperator {
-      let paths = Set(hold.subjects.compactMap(\.key)).filter {
-        hold.state.keys[$0]?.secret != nil && !state.agrees(with: hold.state, on: .key($0))
-      }
-      guard !paths.isEmpty else { continue }
-      if !paths.isSubset(of: hold.state.plaintexts.keys) {
-        holds.all[index].state.plaintexts.merge(try await plaintexts(of: paths, in: hold.commit)) {
-          $1
-        }
-        holds.all[index].before.plaintexts.merge(
-          try await plaintexts(of: paths, in: hold.base ?? hold.commit)
-        ) { $1 }
-      }
-      state.plaintexts.merge(try await plaintexts(of: paths, in: commit)) { $1 }
-    }
-  }
-
-  private func plaintexts(of paths: Set<ConfigPath>, in commit: CommitID) async throws
-    -> [ConfigPath: Plaintext]
-  {
-    try await validator?.secrets.open(commit).values.filter { paths.contains($0.key) } ?? [:]
   }
 }
 

@@ -31,21 +31,15 @@ extension BacklogReader {
     var commit: WaitingCommit = backlog.commits[index]
     commit.facts = facts
     backlog.holds.reach(id)
+    try await holdMergedRejections(of: facts, in: &backlog)
+    chain.judge.presumesLive = index < baseline.presumedLiveCount
     if let rejection: RejectionRecord = baseline.rejections[id] {
       let error = Diagnostic(
         .commitRejected, at: SourceSpan(file: Settings.fileName),
         "\(rejection.by) rejected commit \(id.short): \(rejection.reason)",
-        hint: "later commits include its changes unless they revert them")
+        hint: "later commits wait until its changes are reverted or fixed")
       commit.standing = .refused([error])
-      // An operator may reject a commit because its files can't be read. It then holds nothing.
-      if let settings: RolloutSettings = baseline.staging,
-        var state = try? await state(of: LiveFiles(id))
-      {
-        state.keys = try await missing(chain.rollbacks, in: id, keys: state.keys).applied(
-          to: state.keys)
-        backlog.holds.add(
-          rejection, of: id, with: state, after: (chain.base, chain.state), under: settings)
-      }
+      try await hold(id, for: rejection, after: chain, in: &backlog)
     } else if let error: Diagnostic = groupFailure(of: id, in: backlog) {
       commit.standing = .refused([error])
     } else {
@@ -53,9 +47,13 @@ extension BacklogReader {
       case .invalid(let errors, let keys):
         commit.standing = .refused(errors)
         commit.keys = keys
+        commit.yieldsToRollbacks = errors.hasOnlyAddedMistakes
       case .valid(let revision):
         commit.standing = try await stage(revision, after: &chain, in: &backlog, history: history)
         commit.keys = revision.verdict.compilation.keySpace
+        commit.yieldsToRollbacks =
+          commit.errors?.first?.code == .rolloutHeld
+          && !backlog.holds.holdsStagedKeys(of: revision.state)
         let lacking: [LiveRollback] = try await missing(
           chain.rollbacks, in: id, keys: commit.keys ?? .empty,
           storedSecrets: revision.storedSecrets)

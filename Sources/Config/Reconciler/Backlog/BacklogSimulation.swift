@@ -58,6 +58,13 @@ final class BacklogSimulation {
     for commit in commits { try await receive([commit]) }
   }
 
+  /// Does the same for commits that an earlier release may have applied, so that no `Mistake` refuses them.
+  func replay(_ commits: some Sequence<CommitID>) async throws {
+    baseline.presumedLiveCount = .max
+    defer { baseline.presumedLiveCount = 0 }
+    try await follow(commits)
+  }
+
   /// Adds commits to the branch, and takes all steps that need neither a canary nor an operator.
   func receive(_ commits: [CommitID]) async throws {
     waiting += commits
@@ -105,11 +112,11 @@ final class BacklogSimulation {
   }
 
   private func readBacklog() async throws {
-    let rules: Settings? = try await reader.rules(after: files, for: waiting.first)
+    let rules: Settings = try await reader.rules(after: files, for: waiting.first) ?? Settings()
     baseline.files = files
-    baseline.policy = rules?.rollbacks ?? .checked
-    baseline.skipsOverwritten = rules?.skipsOverwritten == true
-    baseline.staging = staging(rules?.rollout)
+    baseline.policy = rules.rollbacks
+    baseline.skipsOverwritten = rules.skipsOverwritten
+    baseline.staging = staging(rules.rollout)
     baseline.freeze = nil
     if freezes != .ignored, let next: CommitID = waiting.last,
       let freeze: Freeze = try reader.inputs.freeze(under: rules),
@@ -154,7 +161,7 @@ extension BacklogSimulation {
       where try await inputs.files.compile(inputs.source.tree(of: commits[index])).keySpace != nil {
         let simulation = BacklogSimulation(inputs, after: LiveFiles(commits[index]))
         prepare(simulation)
-        if hasSettings { try await simulation.follow(commits[(index + 1)...]) }
+        if hasSettings { try await simulation.replay(commits[(index + 1)...]) }
         live = simulation.files
         break
       }

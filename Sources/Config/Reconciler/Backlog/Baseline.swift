@@ -9,8 +9,8 @@ struct Baseline {
   /// True if the source's record says that it is suspended, which it also does during an emergency hold.
   var isHeld: Bool = false
   var rejections: [CommitID: RejectionRecord] = [:]
-  var policy: RollbackPolicy = .checked
-  var skipsOverwritten: Bool = false
+  var policy: RollbackPolicy = Settings().rollbacks
+  var skipsOverwritten: Bool = Settings().skipsOverwritten
   /// Nil if the source stages no commits.
   var staging: RolloutSettings?
   /// Nil if there is no freeze, or if an operator has overridden it.
@@ -23,6 +23,8 @@ struct Baseline {
   var replayCount: Int = 0
   /// The number of waiting commits that the next revision must include.
   var catchUpCount: Int = 0
+  /// The number of waiting commits that may have been live before. See `CommitJudge.presumesLive`.
+  var presumedLiveCount: Int = 0
   /// The files that must be written before any waiting commit.
   var restoring: CatchUp?
   /// True if consumers wait for the end of a restore, and the reconciler has the branch's latest commit.

@@ -52,25 +52,21 @@ package enum WaitReason: Equatable, Sendable {
   case outage
   /// A rollout has yet to pass.
   case rollout
-  /// Later commits still have a change of this commit, whose rollout has failed.
-  case failedRollout(CommitID)
+  /// Later commits still have a change of this commit, which was rejected or has failed its rollout.
+  case held(by: CommitID)
   /// No valid commit can follow the live one.
   case refused
   /// No valid commit includes the emergency rollback.
   case emergencyHold
   /// The branch lacks a live rollback, as after a force push. An emergency rollback has no revert.
   case missingRollback(revert: CommitID?)
-  /// The valid commits follow a rollback that would publish a rejected commit.
-  case rejectedCommit
 
   /// The message for operators, unless a refusal, a suspension or a rollout shows the reason.
   package var impasse: String? {
     switch self {
     case .missingRollback(let revert):
       "\(revert.map { "the rollback " + $0.short } ?? "an emergency rollback") is live, but is not on the branch. \(revert == nil ? "Revert that change in Git" : "Push it"), or discard it with 'configsync resume --force --reason TEXT'"
-    case .rejectedCommit:
-      "commits wait, because a rollback must not publish the rejected commit before it. Revert the rejected commit"
-    case .upToDate, .suspended, .frozen, .outage, .rollout, .failedRollout, .refused,
+    case .upToDate, .suspended, .frozen, .outage, .rollout, .held, .refused,
       .emergencyHold:
       nil
     }

@@ -6,7 +6,7 @@ struct WaitingCommit {
   enum Standing {
     /// The payload is the revision that the commit would get after the valid commits before it.
     case valid(PendingRevision)
-    /// The commit failed validation, was rejected, or carries the change of a failed rollout.
+    /// The commit failed validation, was rejected, or carries a rejected change.
     case refused([Diagnostic])
     /// The commit was not validated, because of a freeze, a limit or an outage.
     case unexamined
@@ -22,8 +22,8 @@ struct WaitingCommit {
   var conflicts: [ConfigPath] = []
   /// True if the commit is a rollback that has gone first or could do so.
   var isRollback: Bool = false
-  /// The edits of a rejected commit, or of those that a merge joins with a revert, as `git pull` does.
-  var rejectedEdits: [KeySpaceDiff.Change] = []
+  /// True if only a `Mistake` or the rejection of unstaged keys stops the commit. A rollback always passes those.
+  var yieldsToRollbacks: Bool = false
   /// The commit's change to the live files, if it is a valid rollback that is not live yet.
   var rollback: IsolatedRevert?
   /// The errors of a rollback whose author had no right to make it.

@@ -16,6 +16,8 @@ struct CommitJudge {
     var premises: [Premise]
     /// Nil unless the commit claims to be a revert.
     var revert: RevertClaim?
+    /// True if the commit was exempt from mistakes as old history.
+    var presumesLive: Bool = false
     /// Returns the trailers of the commit, and of those that it merges.
     var trailers: @Sendable () async throws -> [CommitFacts.Trailer] = { [] }
   }
@@ -25,6 +27,8 @@ struct CommitJudge {
   /// True during a first sync that replays old commits. A secret that one of them has declassified is long
   /// since public, and refusing that commit would refuse all later ones.
   var isFirstSync: Bool = false
+  /// True if the commit may have been live before, so that no `Mistake` refuses it.
+  var presumesLive: Bool = false
 
   var source: any ConfigSource { inputs.source }
   var cache: CompileCache { inputs.cache }
@@ -62,6 +66,8 @@ struct CommitJudge {
       history.add(approvers: inputs.options.presumedApprovers)
       if isFirstSync { history.allowsPlaintext = true }
       history.mayLoseLayers = isFirstSync
+      history.mayAddMistakes = presumesLive
+      history.claimsRevert = revert != nil
       return try await live.compile(tree, after: history, claimedBy: revert, in: files)
     }
     var compilation: Compilation = try await compile(facts)
@@ -73,11 +79,8 @@ struct CommitJudge {
       compilation = try await compile(facts)
     }
     // A merge has the trailers of its commits. Listing those can deepen a clone, so it comes last.
-    let waivable: Set<DiagnosticCode> = [
-      .pruneLimit, .pruneEmpty, .composeRemoved, .secretDeclassified,
-    ]
     if facts.parents.count > 1,
-      compilation.diagnostics.contains(where: { waivable.contains($0.code) })
+      compilation.diagnostics.contains(where: { $0.severity == .error && $0.code.waiver != nil })
     {
       var merge: CommitFacts = facts
       merge.trailers = try await pending.commits(of: pending.latest).flatMap(\.trailers)
@@ -85,6 +88,7 @@ struct CommitJudge {
     }
     var verdict = try Verdict(of: compilation, signatures: checked)
     verdict.revert = revert
+    verdict.presumesLive = presumesLive || isFirstSync
     verdict.trailers = { try await pending.commits(of: pending.latest).flatMap(\.trailers) }
     return verdict
   }

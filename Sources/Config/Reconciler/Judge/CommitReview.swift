@@ -126,7 +126,7 @@ public struct CommitReview: Sendable {
       let commit: WaitingCommit = simulation.backlog.commits.last
     else { return forecast }
     if commit.errors?.first?.code == .rolloutHeld, let hold = simulation.backlog.holds.all.first {
-      forecast.waits.append(.failedRollout(hold.commit))
+      forecast.waits.append(.held(by: hold.commit))
     } else {
       forecast.waits.append(simulation.waitReason)
       forecast.errors = commit.errors

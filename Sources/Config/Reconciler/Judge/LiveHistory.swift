@@ -145,6 +145,7 @@ package struct LiveHistory {
     }
     var history = CommitHistory(of: facts) { [earlier] ago in ago == 1 ? earlier : nil }
     history.authors = nil
+    history.mayAddMistakes = true
     let result: Compilation = Compiler.compile(
       try await files.source.tree(of: commit), after: history, cache: files.cache)
     return result.keySpace != nil && !result.diagnostics.contains { $0.code == .composeRemoved }

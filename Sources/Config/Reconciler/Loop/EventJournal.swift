@@ -50,6 +50,7 @@ public final class EventJournal: Sendable {
         .applied, "applied as revision \(revision): \(puts) put, \(deletes) deleted")
       (event.revision, event.puts, event.deletes) = (revision, puts, deletes)
       event.isUnrelated = plan.isUnrelated
+      event.warnings = plan.warnings
       event.keys = (plan.puts.map(\.path) + plan.deletes).sorted()
       // The refusals so far were relative to the previous head.
       state.withLock { $0.refused = ToldRefusals() }

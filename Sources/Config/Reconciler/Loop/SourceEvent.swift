@@ -52,6 +52,8 @@ public struct SourceEvent: Sendable {
   public var deletes = 0
   /// Findings of a refused commit.
   public var findings: [Diagnostic] = []
+  /// See `Plan.warnings`.
+  package var warnings: [Diagnostic] = []
   /// The keys that the commit or another client has changed, in order.
   public var keys: [ConfigPath] = []
   /// The changes by which users and roles were restored, for people.

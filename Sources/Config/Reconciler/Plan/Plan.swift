@@ -22,6 +22,8 @@ public struct Plan: Hashable, Sendable {
   public var keyCount: Int
   /// The changes of what users may do.
   public var access: [AccessDifference] = []
+  /// The warnings about what goes live, which its author may not have seen.
+  package var warnings: [Diagnostic] = []
   var secrets: SecretsRecord?
   var changes: ChangesRecord?
   /// The refused commits whose whole changes go live with this one.

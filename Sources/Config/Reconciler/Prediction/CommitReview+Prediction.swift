@@ -18,8 +18,6 @@ extension CommitReview {
     package var isHeld: Bool = false
     /// An earlier commit whose recorded refusal this one is assumed to fix.
     package var presumedFix: CommitFacts?
-    /// The rejected commits whose staged changes keep this one from going live.
-    var holders: Set<CommitID> = []
   }
 
   /// Validates a commit after all others that follow some live files.
@@ -49,12 +47,15 @@ extension CommitReview {
     var compilation: Compilation = compileValues(try await source.tree(of: tip), cache: cache)
     compilation.keySpace = nil
     compilation.diagnostics = errors
-    let holder: CommitFacts? = simulation.recorded.culprits[tip] ?? simulation.backlog.holder
+    var holder: CommitFacts? = simulation.recorded.culprits[tip]
+    if holder == nil, let rejected: CommitID = simulation.backlog.holder {
+      holder = try await MergeAuthors(source: source, cache: cache).naming(
+        source.facts(of: rejected), after: files.commit)
+    }
     var prediction = Prediction(
       compilation: compilation, before: before, after: simulation.files, blocker: holder,
       isHeld: holder != nil)
     prediction.inherited = errors
-    prediction.holders = Set(simulation.backlog.holds.all.map(\.commit))
     if holder == nil {
       (prediction.blocker, prediction.inherited) = await origin(of: errors, in: simulation.backlog)
     }
@@ -69,71 +70,6 @@ extension CommitReview {
     guard let freeze: Freeze = try? clock.freeze(by: rules?.freezes ?? []) else { return nil }
     let waits: [WaitReason] = try await forecast(of: tip, after: live) { _ in nil }.waits
     return waits.contains(.frozen(freeze)) ? freeze : nil
-  }
-
-  /// Returns a commit that a person has rejected, and that would go live with the one at the tip of the branch.
-  package func rejectedCommit(publishedBy tip: CommitID) async throws -> CommitFacts? {
-    guard let live: LiveFiles = facts?.live, facts?.rejections.isEmpty == false else { return nil }
-    let result: SourceTree = try await source.tree(of: tip)
-    guard try await rejectedCommit(publishedBy: result, upTo: tip, after: live.commit) != nil,
-      compileValues(result, cache: cache).keySpace != nil,
-      case let prediction = try await predict(tip, on: live),
-      !prediction.after.reverts.contains(tip)
-    else { return nil }
-    return try await rejectedCommit(
-      publishedBy: result, upTo: tip, after: prediction.before.commit, except: prediction.holders)
-  }
-
-  /// Returns a rejected commit with a change of keys, settings or permissions that some files have, and that is not live.
-  ///
-  /// A failed rollout doesn't count: it holds the later commits, unless they fix it.
-  ///
-  /// - Parameter tip: the latest commit that may be the rejected one.
-  package func rejectedCommit(
-    publishedBy result: SourceTree, upTo tip: CommitID, after live: CommitID,
-    except held: Set<CommitID> = []
-  )
-    async throws -> CommitFacts?
-  {
-    guard let facts, !facts.rejections.isEmpty, try await source.isAncestor(live, of: tip) else {
-      return nil
-    }
-    for commit in try await newCommits(after: live, to: tip).reversed() {
-      // An operator may reject a commit because its files can't be read.
-      guard let rejection: RejectionRecord = facts.rejections[commit], rejection.retriedFrom == nil,
-        commit != facts.failedCommit, !held.contains(commit),
-        let new: SourceTree = try? await source.tree(of: commit)
-      else { continue }
-      let rejected: CommitFacts = try await source.facts(of: commit)
-      let old: SourceTree = try await source.tree(of: rejected.parents.first ?? live)
-      if try await hasEdit(from: old, to: new, result, unlike: source.tree(of: live)) {
-        return await MergeAuthors(source: source, cache: cache).naming(rejected, after: live)
-      }
-    }
-    return nil
-  }
-
-  /// Returns true if some files have a part of an edit that the live ones lack.
-  private func hasEdit(
-    from old: SourceTree, to new: SourceTree, _ result: SourceTree, unlike live: SourceTree
-  ) -> Bool {
-    for path in [Settings.fileName, Settings.accessFileName] {
-      func text(in tree: SourceTree) -> ValuePart {
-        .text((try? tree.file(at: path)?.bytes()) ?? [])
-      }
-      if ValueEdit(from: text(in: old), to: text(in: new)).separates(
-        text(in: result), from: text(in: live))
-      {
-        return true
-      }
-    }
-    func keys(of tree: SourceTree) -> KeySpace? { compileValues(tree, cache: cache).keySpace }
-    guard let now: KeySpace = keys(of: live), let edited: KeySpace = keys(of: new),
-      let wanted: KeySpace = keys(of: result)
-    else { return false }
-    return KeySpaceDiff(from: keys(of: old) ?? now, to: edited).changes.contains {
-      ValueEdit($0).separates(wanted.part(at: $0.key), from: now.part(at: $0.key))
-    }
   }
 
   /// Returns a key to which some changes bring back a value that was rolled back; nil without the store's records.
@@ -184,10 +120,9 @@ extension CommitReview {
 }
 
 extension Backlog {
-  /// The commit whose failed rollout holds the last one; nil if that is not held.
-  fileprivate var holder: CommitFacts? {
-    guard commits.last?.errors?.first?.code == .rolloutHeld else { return nil }
-    return commits.first { $0.id == holds.all.first?.commit }?.facts
+  /// The rejected commit that holds the last one; nil if that is not held.
+  fileprivate var holder: CommitID? {
+    commits.last?.errors?.first?.code == .rolloutHeld ? holds.all.first?.commit : nil
   }
 }
 

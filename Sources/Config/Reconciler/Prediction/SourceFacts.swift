@@ -13,8 +13,6 @@ package struct SourceFacts: Hashable, Sendable {
   private(set) var ignoresAccess: Bool = false
   /// See `CommitRecord.secretRepository`.
   private(set) var secretRepository: String?
-  /// The commit that has failed the latest rollout.
-  private(set) var failedCommit: CommitID?
   /// The errors of the waiting commits that the reconciler has refused.
   private(set) var refusals: [CommitID: [RefusalRecord.Finding]] = [:]
   private var store: (source: String, records: RecordReader)?
@@ -36,7 +34,6 @@ package struct SourceFacts: Hashable, Sendable {
     ignoresAccess = status.scope.ignoresAccess
     secretRepository = status.headRecord?.secretRepository
     rejections = try await records.latestRejections(of: status.name)
-    failedCommit = status.rollout?.record.failure?.commit
     refusals = status.openRefusals.reduce(into: [:]) {
       $0[$1.record.facts.commit] = $1.record.findings
     }
@@ -48,7 +45,6 @@ package struct SourceFacts: Hashable, Sendable {
   package static func == (left: SourceFacts, right: SourceFacts) -> Bool {
     (left.live, left.ownRollout) == (right.live, right.ownRollout)
       && (left.rejections, left.refusals) == (right.rejections, right.refusals)
-      && left.failedCommit == right.failedCommit
   }
 
   package func hash(into hasher: inout Hasher) { hasher.combine(live) }

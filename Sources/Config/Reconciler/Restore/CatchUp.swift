@@ -70,12 +70,12 @@ struct CatchUpSearch {
       try await inputs.files.tree(of: known) != nil
     {
       isRemembered = true
-      try await simulation.follow(commits.prefix(count))
+      try await simulation.replay(commits.prefix(count))
       simulation.advance(to: known)
       try await followCautiously(Array(commits.dropFirst(count)), in: simulation)
     } else {
       simulation.freezes = inputs.options.freezeOverride == nil ? .sinceItsStart : .ignored
-      try await simulation.follow(commits)
+      try await simulation.replay(commits)
     }
     return CatchUp(
       files: simulation.files, commits: simulation.passed, isRemembered: isRemembered,

@@ -34,11 +34,14 @@ package struct FileHistory: Sendable {
     }
     // An emergency rollback works on keys, so it has a result even if its files conflict.
     guard let last: LiveFiles.Rollback = files.rollbacks.last, last.commit == nil,
+      last.part == nil,
       let undone: KeySpace = try await keys(of: last.from),
       let restored: KeySpace = try await keys(of: last.to),
       let current: KeySpace = try await keys(of: files.stages[files.rollbacks.count - 1])
     else { return nil }
-    let changes: [KeySpaceDiff.Change] = KeySpaceDiff(from: restored, to: undone).changes
+    let changes: [KeySpaceDiff.Change] = KeySpaceDiff(from: restored, to: undone).changes.filter {
+      last.keepsSecrets != true || !$0.new.hasSecret(replacing: $0.old)
+    }
     // It compared plaintexts, so it has also undone the secrets whose ciphertext had changed since.
     let secrets: [KeySpaceDiff.Change] = changes.filter {
       [$0.old, $0.new, current[$0.key]].contains { $0?.secret != nil }
@@ -47,10 +50,35 @@ package struct FileHistory: Sendable {
       items: current.undoing(changes).items.applying(secrets.map { (key: $0.key, value: $0.old) }))
   }
 
+  /// Returns the files that undo one commit of a shared revision, so that its keys have the values from before the
+  /// revision; nil if another commit's change can't be kept apart from it.
+  package func files(undoing commit: CommitID, in revision: LiveFiles, after before: LiveFiles)
+    async throws -> LiveFiles?
+  {
+    let result: LiveFiles = revision.adding(
+      LiveFiles.Rollback(emergencyFrom: revision, to: before, part: commit))
+    guard let old: KeySpace = try await keys(of: before),
+      let new: KeySpace = try await keys(of: revision),
+      let without: KeySpace = try await keys(of: result),
+      RollbackMatch(from: new, to: without, where: { _ in true }).onlyRestores(old)
+    else { return nil }
+    return result
+  }
+
   func applying(_ rollback: LiveFiles.Rollback, to live: SourceTree) async throws -> SourceTree? {
     guard let from: SourceTree = try await tree(of: rollback.from),
-      let to: SourceTree = try await tree(of: rollback.to)
+      var to: SourceTree = try await tree(of: rollback.to)
     else { return nil }
+    if let part: CommitID = rollback.part {
+      guard try await source.holds(part),
+        let parent: CommitID = try await source.facts(of: part).parents.first
+      else { return nil }
+      to = try await from.undoing(
+        source.tree(of: part).changes(since: source.tree(of: parent)), since: to)
+    }
+    if rollback.keepsSecrets == true {
+      to = EarlierFiles(to, for: from, keeping: .all, cache: cache).tree
+    }
     guard rollback.commit == nil else {
       var plan = try RollbackPlan(
         revert: to, parent: from, live: live,
@@ -60,7 +88,13 @@ package struct FileHistory: Sendable {
     }
     let plan = try RollbackPlan(before: to, after: from, current: live, rules: .kept, cache: cache)
     guard plan.conflicts.isEmpty, plan.deviations.isEmpty else { return nil }
-    return try compile(plan.tree).keySpace == nil ? nil : plan.tree
+    guard let keys: KeySpace = try compile(plan.tree).keySpace else { return nil }
+    guard rollback.keepsSecrets == true, let current: KeySpace = try compile(live).keySpace else {
+      return plan.tree
+    }
+    // A SOPS file goes back only as a whole, and correcting drift from it would bring back its secrets.
+    let changes: [KeySpaceDiff.Change] = KeySpaceDiff(from: current, to: keys).changes
+    return changes.contains { $0.old.hasSecret(replacing: $0.new) } ? nil : plan.tree
   }
 
   /// Returns the files with the policies and access.yaml as a series of changes leaves them.

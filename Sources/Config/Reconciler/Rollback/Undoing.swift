@@ -61,12 +61,11 @@ extension LiveHistory {
       var next: RollbackMatch = match
       guard next.undo(change.keys.filter { !change.onlyReseals($0) || match.concerns($0.key) })
       else { return true }
-      if !next.isComplete, match.onlyRestores(change.before),
-        let part: [KeySpaceDiff.Change] = try await changes(
-          of: named, in: change.files.commit, files)
-      {
-        var narrow: RollbackMatch = match
-        if narrow.undo(part), narrow.isComplete { next = narrow }
+      if !next.isComplete, match.onlyRestores(change.before) {
+        for part in try await parts(of: named, in: change, files) {
+          var narrow: RollbackMatch = match
+          if narrow.undo(part), narrow.isComplete { next = narrow }
+        }
       }
       match = next
       byKeys.add(change)
@@ -99,22 +98,34 @@ extension LiveHistory {
     return nil
   }
 
-  /// Returns what some ancestors of a commit contribute to its keys; nil if that is unknown.
-  private func changes(of named: [CommitID], in commit: CommitID, _ files: FileHistory) async throws
-    -> [KeySpaceDiff.Change]?
+  /// Returns what some commits contribute to a revision: as `git revert` takes them out, and as `rollback` takes out
+  /// one of them.
+  private func parts(of named: [CommitID], in change: Change, _ files: FileHistory) async throws
+    -> [[KeySpaceDiff.Change]]
   {
+    let commit: CommitID = change.files.commit
     var without = LiveFiles(commit)
+    var candidates: [LiveFiles] = []
     for id in named where try await files.source.holds(id) {
       let facts: CommitFacts = try await files.source.facts(of: id)
       guard !facts.hasRevertTitle, let parent: CommitID = facts.parents.first,
         try await files.source.isAncestor(id, of: commit)
       else { continue }
       without = without.adding(LiveFiles.Rollback(commit: parent, parent: id))
+      guard candidates.isEmpty,
+        let own = try await files.files(undoing: id, in: change.files, after: change.earlierFiles)
+      else { continue }
+      candidates.append(own)
     }
-    guard without.isAhead, let before: KeySpace = try await files.keys(of: without),
-      let after: KeySpace = try await files.keys(of: LiveFiles(commit))
-    else { return nil }
-    return KeySpaceDiff(from: before, to: after).changes
+    guard without.isAhead, let after: KeySpace = try await files.keys(of: LiveFiles(commit)) else {
+      return []
+    }
+    var found: [[KeySpaceDiff.Change]] = []
+    for candidate in [without] + candidates {
+      guard let before: KeySpace = try await files.keys(of: candidate) else { continue }
+      found.append(KeySpaceDiff(from: before, to: after).changes)
+    }
+    return found
   }
 }
 

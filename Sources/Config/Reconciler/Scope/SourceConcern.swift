@@ -4,8 +4,8 @@ package import RecordModel
 /// Decides whether a commit concerns a source. Checks, events, the audit trail and waits all ask it.
 ///
 /// A commit concerns a source with a filter if it changes that source's keys or rules, adds an error that its parent
-/// lacks, approves or reverts a commit that concerns it, or would publish one that a person has rejected there. The
-/// changes and errors of earlier commits don't count. Every commit concerns a source without a filter.
+/// lacks, or approves or reverts a commit that concerns it. The changes and errors of earlier commits don't count.
+/// Every commit concerns a source without a filter.
 package struct SourceConcern: Sendable {
   /// The most commits that are followed through trailers. Beyond them, a commit concerns the source.
   private static let namedCommitLimit: Int = 50
@@ -15,8 +15,6 @@ package struct SourceConcern: Sendable {
   private let liveCommit: CommitID?
   /// The errors that don't count, because they depend on a merge that doesn't exist yet.
   package var ignoredErrors: Set<DiagnosticCode> = []
-  /// False if only the commit's own changes count, and not the rejected commits that it would publish.
-  package var countsRejections: Bool = true
 
   private var source: any ConfigSource { review.source }
 
@@ -57,14 +55,7 @@ package struct SourceConcern: Sendable {
         changes.append((parent, named))
       }
     }
-    guard countsRejections, let live: CommitID = liveCommit,
-      try await !source.isAncestor(commit, of: live)
-    else { return false }
-    // A commit that is refused or held publishes nothing.
-    guard try await review.rejectedCommit(publishedBy: commit) != nil,
-      let files: LiveFiles = review.facts?.live
-    else { return false }
-    return try await review.predict(commit, on: files).compilation.keySpace != nil
+    return false
   }
 
   private func changesKeysOrRules(from base: CommitID, to commit: CommitID) async throws -> Bool {

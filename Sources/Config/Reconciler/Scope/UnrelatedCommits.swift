@@ -25,13 +25,11 @@ struct UnrelatedCommits {
   func contains(_ commit: CommitID) async -> Bool {
     guard let concern else { return false }
     cache.enter(store.actual.liveFiles)
-    let rejected = Set(store.actual.rejections.keys)
-    if cache.unrelated.rejected != rejected { cache.unrelated = (rejected, [:]) }
-    if let known: Bool = cache.unrelated.commits[commit] { return known }
-    guard cache.unrelated.commits.count < BacklogLimits.examinations,
+    if let known: Bool = cache.unrelated[commit] { return known }
+    guard cache.unrelated.count < BacklogLimits.examinations,
       let isConcerned: Bool = try? await concern.includes(commit)
     else { return false }
-    cache.unrelated.commits[commit] = !isConcerned
+    cache.unrelated[commit] = !isConcerned
     return !isConcerned
   }
 

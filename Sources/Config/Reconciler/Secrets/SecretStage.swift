@@ -19,6 +19,8 @@ package struct OpenedKeys: Sendable {
   var keys: [Key] = []
   /// The version of each secret that was read from another store.
   var versions: [Secret: String] = [:]
+  /// The violations of schemas that refuse a commit only if it adds the secret.
+  var mistakes: [Secret: [Diagnostic]] = [:]
 
   /// Returns the record of a write of some of the keys; nil if the commit has no secrets.
   func record(of isWritten: (ConfigPath) -> Bool) -> SecretsRecord? {
@@ -81,8 +83,9 @@ package struct SecretStage: Sendable {
     keySpace = next
     let sorted = templates.sorted { $0.key < $1.key }
     await fetch(sorted.flatMap { $0.value.value.secrets.map(\.secret) }, of: source)
-    let broken = brokenRules(compilation.deferredChecks)
+    let (broken, mistakes) = brokenRules(compilation.deferredChecks)
     var opened = OpenedKeys(versions: results.compactMapValues { try? $0.get().version })
+    opened.mistakes = mistakes
     var bytesLeft = SecretStage.openedBytes
     for (path, template) in sorted {
       var value = fill(
@@ -147,19 +150,29 @@ package struct SecretStage: Sendable {
     }
   }
 
-  /// Returns the errors of the documents that break their schemas, by each secret in them.
-  private func brokenRules(_ checks: [DeferredCheck]) -> [Secret: [Diagnostic]] {
+  /// Returns the errors of the documents that break their schemas, by each secret in them, and the mistakes of each
+  /// secret itself.
+  private func brokenRules(_ checks: [DeferredCheck]) -> (
+    errors: [Secret: [Diagnostic]], mistakes: [Secret: [Diagnostic]]
+  ) {
     var broken: [Secret: [Diagnostic]] = [:]
+    var mistakes: [Secret: [Diagnostic]] = [:]
     for check in checks {
       var bytesLeft = SecretStage.openedBytes
       // A secret that does not open stays closed here, and is reported for its key.
-      let errors = check.errors(
+      let found: [Diagnostic] = check.violations(
         in: check.value.replacingSecrets {
           (try? content(of: $0, at: $1, &bytesLeft)) ?? .secret($0)
         })
-      for (secret, _) in check.value.secrets where !errors.isEmpty { broken[secret] = errors }
+      let errors: [Diagnostic] = found.filter { $0.severity == .error }
+      for (secret, span) in check.value.secrets {
+        if !errors.isEmpty { broken[secret] = errors }
+        for mistake in found where mistake.mistake != nil && mistake.span == span {
+          mistakes[secret, default: []].append(mistake)
+        }
+      }
     }
-    return broken
+    return (broken, mistakes)
   }
 
   private func fill(_ template: ConfigValue, within limit: Int) -> Result<

@@ -51,11 +51,12 @@ final class SecretSync {
   func secretWrites(of compilation: Compilation, _ marks: MarkPlan) async throws -> SecretWrites {
     let opened = await open(compilation)
     let needsHead = !store.actual.locked.isEmpty || opened.firstFailure != nil
+      || !opened.mistakes.isEmpty
     let head = needsHead ? await store.compileLive() : nil
     let before = head?.keySpace ?? .empty
     let passed = Set(head?.deferredChecks.map(\.identity) ?? [])
     let checks =
-      needsHead ? compilation.deferredChecks.filter { !passed.contains($0.identity) } : []
+      needsHead ? compilation.deferredChecks.filter { $0.isBinding && !passed.contains($0.identity) } : []
     let needed = Set(checks.flatMap(\.value.secrets).map(\.secret))
     try await assumeLocked(hold: before)
     var writes = SecretWrites(opened: opened)
@@ -76,6 +77,11 @@ final class SecretSync {
         throw ReconcileError.uncompiled(failure.message)
       case .failure(let failure): writes.findings += failure.findings
       }
+    }
+    for key in opened.keys where writes.values[key.path] != nil {
+      let known = Set(before[key.path]?.secret?.value.secrets.map(\.secret) ?? [])
+      let added: [Secret] = key.template.value.secrets.map(\.secret).filter { !known.contains($0) }
+      writes.findings += compilation.errors(adding: added.flatMap { opened.mistakes[$0] ?? [] })
     }
     writes.findings = Set(writes.findings).sortedByPlace()
     return writes

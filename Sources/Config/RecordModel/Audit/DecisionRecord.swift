@@ -2,6 +2,7 @@
 package struct DecisionRecord: Hashable, Sendable, Codable {
   package enum Action: String, Sendable, Codable {
     case suspend, resume, reject, abort, approve, skip, retry, retire
+    case undoReject = "reject --undo"
     case forceResume = "resume --force"
     case setScope = "source set"
   }

@@ -11,6 +11,10 @@ package struct LiveFiles: Hashable, Sendable, Codable {
     package var restoresRules: Bool?
     /// True if files are merged key by key where that is possible; otherwise nil.
     package var mergesByKey: Bool?
+    /// True if an emergency rollback leaves replaced secrets as they are; otherwise nil.
+    package var keepsSecrets: Bool?
+    /// The commit of a shared revision whose definitions alone go back; nil if all of the change is undone.
+    package var part: CommitID?
 
     package init(commit: CommitID, parent: CommitID) {
       from = LiveFiles(parent)
@@ -25,7 +29,8 @@ package struct LiveFiles: Hashable, Sendable, Codable {
       self.commit = commit
     }
 
-    package init(emergencyFrom from: LiveFiles, to: LiveFiles) {
+    package init(emergencyFrom from: LiveFiles, to: LiveFiles, part: CommitID? = nil) {
+      self.part = part
       self.from = from
       self.to = to
       commit = nil

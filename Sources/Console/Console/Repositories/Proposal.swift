@@ -115,27 +115,6 @@ struct Proposal: Sendable {
     return paragraphs.compactMap(\.self).joined(separator: "\n\n")
   }
 
-  /// Returns the proposal with warnings about the rejected commits that it would publish, in any source of the cluster.
-  ///
-  /// - Throws: `OperationError` if an edit would publish one.
-  func checkingRejections(
-    around stored: StoredSource, in repository: GitRepository, _ cache: CompileCache
-  ) async throws -> Proposal {
-    let reach = await ReachedSources(
-      of: [stored.status], clone: repository,
-      in: ClusterGroup(current: ClusterSession(records: stored.records)))
-    // The planner has checked a rollback against its own source.
-    let rejections = try await reach.rejections(
-      publishedBy: verdict.facts.commit, among: isRollback ? reach.others : nil, in: repository,
-      cache: cache)
-    if case .edit = order.wish, let first: ReachedSources.Rejection = rejections.found.first {
-      throw first.refusal
-    }
-    var checked: Proposal = self
-    checked.warnings += rejections.found.map(\.warning) + rejections.warnings + reach.warnings
-    return checked
-  }
-
   /// Predicts the fate of an edit or of a branch's merge.
   private static func forecast(
     of commit: CommitID, making edit: KeyEdit?, for order: Order,

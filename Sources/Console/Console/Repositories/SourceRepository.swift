@@ -163,10 +163,8 @@ actor SourceRepository {
             order, requiringSignatures: source.requiresSignatures, of: stored, in: clone.repository,
             cache.publishing(only: order.only))
         }
-      let checked: Proposal = try await made.checkingRejections(
-        around: stored, in: clone.repository, cache)
       if proposal == nil { proposals = (proposals + [made]).suffix(ConsoleLimits.proposals) }
-      return checked
+      return made
     }
   }
 

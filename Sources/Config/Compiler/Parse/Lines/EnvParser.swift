@@ -127,8 +127,9 @@ struct EnvParser {
         return ("", text.span(sign, sign))
       }
       if start > sign || isFollowedBySpace {
-        warn(
-          at: at, "the value starts with '#', which other tools treat as a comment",
+        diagnostics.addMistake(
+          at: at..<at + 1, in: text,
+          "the value starts with '#', which other tools treat as a comment",
           hint: "quote the value, or write NAME=\"\" before a comment")
       }
     }
@@ -168,8 +169,9 @@ struct EnvParser {
       at -= 1
     }
     if text.hasSpecialSpace(around: start..<at) {
-      warn(
-        at: start, "the value starts or ends with Unicode whitespace, which other tools strip",
+      diagnostics.addMistake(
+        at: start..<start + 1, in: text,
+        "the value starts or ends with Unicode whitespace, which other tools strip",
         hint: "remove the space, or quote the value")
     }
     return filled(bytes, from: start)

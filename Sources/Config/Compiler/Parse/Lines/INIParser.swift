@@ -111,8 +111,8 @@ struct INIParser {
     let name: Range<Int> = Line(range: line.lowerBound..<sign).trimmed(in: text)
     let rest: Range<Int> = Line(range: (sign + 1)..<line.upperBound).trimmed(in: text)
     for part in [name, rest] where text.hasSpecialSpace(around: part) {
-      diagnostics.warn(
-        at: span(part), "the value starts or ends with Unicode whitespace, which Python strips",
+      diagnostics.addMistake(
+        at: part, in: text, "the value starts or ends with Unicode whitespace, which Python strips",
         hint: "replace it with an ordinary space")
     }
     if reading.hasTripleQuotes, let value = tripleQuoted(rest) { return add(name, value) }
@@ -188,7 +188,9 @@ struct INIParser {
         if blankLines > 0 {
           warn(at: content, "the blank line above is dropped from the value, but Python keeps it")
         } else if !first.isEmpty, looksLikeOption(content) {
-          warn(at: content, "the indented line continues the value above, and is not an option")
+          addMistake(
+            at: content, "the indented line continues the value above, and is not an option",
+            fix: "remove its indentation")
         }
         value += String(repeating: "\n", count: reading.dialect == nil ? 1 : blankLines + 1)
         value += string(content)
@@ -202,12 +204,17 @@ struct INIParser {
 
   // MARK: - Warnings
 
+  private static let dialectHint: String =
+    "add 'dialect: php', 'mysql' or 'git' to the file's rule, or 'dialect: python' for literal values"
+
   private mutating func warn(at range: Range<Int>, _ message: String) {
     guard reading.dialect == nil else { return }
-    diagnostics.warn(
-      at: span(range), message,
-      hint: "add 'dialect: php', 'mysql' or 'git' to the file's rule, "
-        + "or 'dialect: python' for literal values")
+    diagnostics.warn(at: span(range), message, hint: Self.dialectHint)
+  }
+
+  private mutating func addMistake(at range: Range<Int>, _ message: String, fix: String) {
+    guard reading.dialect == nil else { return }
+    diagnostics.addMistake(at: range, in: text, message, hint: fix + ", or " + Self.dialectHint)
   }
 
   private mutating func warnOfDisagreement(in value: Range<Int>) {
@@ -219,10 +226,15 @@ struct INIParser {
         && bytes.dropFirst().first.map { $0 > 0x20 } == true
       return "#;".utf8.contains(bytes[offset]) && text.bytes[offset - 1] <= 0x20 && !isColor
     }
-    if let quote = bytes.first, "\"'".utf8.contains(quote), bytes.dropFirst().contains(quote) {
+    let closingQuote: Int? = bytes.first.flatMap {
+      "\"'".utf8.contains($0) ? bytes.dropFirst().lastIndex(of: $0) : nil
+    }
+    if let comment, comment > closingQuote ?? -1 {
+      addMistake(
+        at: comment..<value.upperBound, "the comment is published as part of the value",
+        fix: "move it to a line of its own")
+    } else if closingQuote != nil {
       warn(at: value, "the quotes are published as part of the value")
-    } else if let comment {
-      warn(at: comment..<value.upperBound, "the comment is published as part of the value")
     } else if bytes.last == UInt8(ascii: "\\") {
       warn(at: value, "the final backslash is published, and does not continue the line")
     }

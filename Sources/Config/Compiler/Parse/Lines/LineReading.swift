@@ -19,12 +19,15 @@ struct LineReading: Hashable, Sendable {
 /// The diagnostics of one line-based file. Warnings have their own limit, so they never displace
 /// an error.
 struct LineDiagnostics {
-  private(set) var all: [Diagnostic] = []
   private(set) var hasErrors: Bool = false
+  private var others: [Diagnostic] = []
+  private var mistakes: [Diagnostic] = []
   private var warningCount: Int = 0
 
+  var all: [Diagnostic] { others + mistakes }
+
   /// True if further errors would be dropped, so parsing can stop.
-  var isFull: Bool { all.count >= CompilerLimits.diagnosticsPerFile }
+  var isFull: Bool { others.count >= CompilerLimits.diagnosticsPerFile }
 
   mutating func add(_ diagnostic: Diagnostic) {
     if diagnostic.severity == .error {
@@ -33,16 +36,34 @@ struct LineDiagnostics {
       warningCount += 1
       guard warningCount <= CompilerLimits.lineWarnings else { return }
     }
-    if !isFull { all.append(diagnostic) }
+    if !isFull { others.append(diagnostic) }
   }
 
   /// Warns of a line that other programs read differently. The message must not quote the value.
   mutating func warn(at span: SourceSpan, _ message: String, hint: String) {
     add(Diagnostic(.lineAmbiguous, .warning, at: span, message, hint: hint))
   }
+
+  /// Does the same for a line that is read differently than it looks.
+  mutating func addMistake(
+    at range: Range<Int>, in text: SourceText, _ message: String, hint: String
+  ) {
+    guard mistakes.count < CompilerLimits.mistakesPerFile else { return }
+    mistakes.append(
+      Diagnostic(
+        .lineAmbiguous, at: text.span(range.lowerBound, range.upperBound), message, hint: hint
+      ).asMistake(text.name(inLineOf: range.lowerBound)))
+  }
 }
 
 extension SourceText {
+  /// Returns the text before the first `=` or `:` in the line of an offset.
+  fileprivate func name(inLineOf offset: Int) -> String {
+    let start: Int = bytes[..<offset].lastIndex(of: 0x0a).map { $0 + 1 } ?? 0
+    let name: ArraySlice<UInt8> = bytes[start...].prefix { !"=:\n".utf8.contains($0) }
+    return String(decoding: name.filter { $0 > 0x20 }, as: UTF8.self)
+  }
+
   /// Returns true if the bytes begin or end with white space outside of ASCII, such as a no-break
   /// space from a web page.
   func hasSpecialSpace(around range: Range<Int>) -> Bool {

@@ -115,7 +115,9 @@ package struct EditableFile {
   }
 
   /// The other tool that the file was written for, if any.
-  package var otherReader: String? { convention?.rawValue }
+  package var otherReader: String? {
+    settings.isSecretsLayer(path) ? nil : convention?.rawValue
+  }
 
   /// Returns the scope of the secret at a path, or the narrowest for a new one.
   package func secretScope(at path: [String]) -> SecretBinding.Scope {

@@ -12,9 +12,9 @@ struct RolloutReader {
   func situation(of backlog: Backlog) async throws -> RolloutSituation {
     var situation = RolloutSituation(
       record: records.rollout, failures: records.failures, decision: records.request)
+    situation.rewrite = try await rewrite(in: backlog)
     guard let staging: Staging = backlog.staging else { return situation }
     let revisions: [PendingRevision] = backlog.revisions()
-    situation.rewrite = try await rewrite(among: revisions, in: backlog)
     situation.freshness = await freshness(of: backlog)
     if situation.freshness != .current { situation.staleTip = inputs.tip }
     if let rollout: RolloutRecord = records.rollout {
@@ -80,10 +80,10 @@ struct RolloutReader {
     }
   }
 
-  private func rewrite(among revisions: [PendingRevision], in backlog: Backlog) async throws
+  private func rewrite(in backlog: Backlog) async throws
     -> (aborted: CommitID, heir: PendingRevision)?
   {
-    guard revisions.contains(where: { !$0.staged.isEmpty }) else { return nil }
+    guard backlog.commits.contains(where: { $0.revision != nil }) else { return nil }
     let failed: [CommitID] = records.failures.compactMap { $0?.failure?.commit }
     let recent: [CommitID: Int64] = store.actual.rejectionRevisions.filter {
       $0.value > store.actual.headRevision || failed.contains($0.key)
@@ -94,33 +94,30 @@ struct RolloutReader {
       guard backlog.position(of: commit) == nil,
         let rejection: RejectionRecord = store.actual.rejections[commit],
         rejection.isByOperator, rejection.retriedFrom == nil,
-        let heir: PendingRevision = try await heir(
-          of: commit, rejection, among: revisions, live: backlog.live)
+        let heir: PendingRevision = try await heir(of: commit, rejection, in: backlog)
       else { continue }
       return (commit, heir)
     }
     return nil
   }
 
-  /// Returns the first revision that stages a value which a commit outside the branch introduced.
-  private func heir(
-    of commit: CommitID, _ rejection: RejectionRecord, among revisions: [PendingRevision],
-    live: PublishedState
-  ) async throws -> PendingRevision? {
+  /// Returns the first revision that has a value which a commit outside the branch introduced.
+  private func heir(of commit: CommitID, _ rejection: RejectionRecord, in backlog: Backlog)
+    async throws -> PendingRevision?
+  {
     guard try await inputs.source.hasFetched(commit),
       try await !inputs.source.isAncestor(commit, of: inputs.tip),
-      let rejected: PublishedState = try await reader.state(of: LiveFiles(commit)),
-      let parent: CommitID = try await inputs.source.facts(of: commit).parents.first
+      let hold: HoldList.Hold = try await reader.ownChange(of: commit, rejection, live: backlog)
     else { return nil }
-    let before: PublishedState = try await reader.state(of: LiveFiles(parent)) ?? live
-    let hold = HoldList.Hold(
-      commit: commit, rejection: rejection, base: parent, before: before, state: rejected,
-      subjects: rejected.changes(since: before))
-    for revision in revisions
-    where !revision.isWayBack
-      && !revision.staged.isDisjoint(with: hold.remaining(in: revision.state))
-    {
-      if try await !inputs.source.isAncestor(revision.commit, of: commit) { return revision }
+    // A rollout is known by its revision's last commit. Any other change is held from the commit that makes it.
+    let staged: [PendingRevision] = backlog.revisions().filter { !$0.isWayBack }
+    let heirs: [PendingRevision] =
+      staged.filter { !$0.staged.isDisjoint(with: hold.remaining(in: $0.state)) }
+      + backlog.commits.compactMap(\.revision).filter {
+        !Set($0.changes).subtracting($0.staged).isDisjoint(with: hold.remaining(in: $0.state))
+      }
+    for revision in heirs where try await !inputs.source.isAncestor(revision.commit, of: commit) {
+      return revision
     }
     return nil
   }

@@ -1,0 +1,128 @@
+import ConfigModel
+import Jsonnet
+
+/// The mistakes that a change adds to the live files, and that affect the source's own keys.
+///
+/// The reconciler and every prediction get them through `compile`. Both trees are compiled already.
+///
+/// - Complexity: O(*m*) in the changed files and keys, and in the mistakes of both trees.
+struct AddedMistakes {
+  typealias Side = CommitHistory.Published
+
+  /// The source's keys that the change adds, removes or gives another value.
+  let changes: [KeySpaceDiff.Change]
+  private let old: Side
+  private let new: Side
+  private let only: KeyFilter
+  private let cache: CompileCache
+
+  init(from old: Side, to new: Side, for only: KeyFilter, cache: CompileCache) {
+    self.old = old.restricted(to: only, cache: cache)
+    self.new = new.restricted(to: only, cache: cache)
+    self.only = only
+    self.cache = cache
+    changes = KeySpaceDiff(from: self.old.keySpace, to: self.new.keySpace).changes
+  }
+
+  /// Returns the mistakes, as warnings. Those in `harmless` leave the source's keys as they are.
+  func find() -> (harmful: [Diagnostic], harmless: [Diagnostic]) {
+    let files: [SourceTree.Difference] = new.tree.differences(from: old.tree)
+    guard !files.isEmpty else { return ([], []) }
+    let changesRules: Bool = files.contains { $0.path == Settings.fileName }
+    func mistakes(of side: Side, among changed: [SourceTree.File]) -> [Diagnostic] {
+      side.diagnostics.filter { $0.mistake != nil }
+        + (HiddenRules(of: side.settings)?.warnings(
+          about: changesRules ? Array(side.tree.files) : changed) ?? [])
+    }
+    let written: [Diagnostic] = mistakes(of: new, among: files.compactMap(\.new))
+      .added(in: new.tree, since: mistakes(of: old, among: files.compactMap(\.old)), in: old.tree)
+      .filter(new.settings.refuses)
+    let places = Set(written.map(\.span))
+    let all: [Diagnostic] =
+      written + replacedTypes().filter { !places.contains($0.span) } + lostOverrides()
+    guard !all.isEmpty else { return ([], []) }
+    let isAffected: (String) -> Bool = affectedFiles(among: files)
+    func isHarmful(_ mistake: Diagnostic) -> Bool {
+      // A stricter schema changes no key, so only the owner of the key matters.
+      if let key: ConfigPath = mistake.key {
+        return only.contains(key) || only.overlaps(prefix: key.inside)
+      }
+      let isAboutSchema: Bool = mistake.code.waiver == nil && mistake.code != .schemaPublishes
+      // A number in an import reaches the keys of its program.
+      let program: SourceSpan? = mistake.code == .numberLossy ? mistake.related.first?.span : nil
+      return isAboutSchema || isAffected((program ?? mistake.span).file)
+    }
+    return (all.filter(isHarmful), all.filter { !isHarmful($0) })
+  }
+
+  /// Returns the slips in values that replace live ones. The merge reports those in overrides.
+  private func replacedTypes() -> [Diagnostic] {
+    var explainer: Explainer?
+    var found: [Diagnostic] = []
+    for change in changes where change.mayHaveTypeSlip {
+      guard found.count < CompilerLimits.diagnosticsPerFile,
+        let value: ConfigValue = change.new?.structured, TypeSlips.isSuspect(value)
+      else { continue }
+      for field in KeySpace.fields(at: change.key, from: change.old?.structured, to: value) {
+        guard new.keySpace.value(at: field).map(TypeSlips.isSuspect) == true,
+          let replaced: ConfigValue = old.keySpace.value(at: field)
+        else { continue }
+        explainer =
+          explainer ?? Explainer(tree: new.tree, settings: new.settings, keySpace: new.keySpace)
+        // Only the definition shows the quotes.
+        guard let step: Explanation.Step = explainer?.definition(of: field),
+          let written = step.value
+        else { continue }
+        found += TypeSlips.find(in: written, namedAt: step.span, over: replaced)
+      }
+    }
+    return found.uniqueByPlace()
+  }
+
+  private func lostOverrides() -> [Diagnostic] {
+    guard new.settings.hasLayers || old.settings.hasLayers else { return [] }
+    let guarded = Set(new.diagnostics.filter { $0.code == .composeRemoved }.map(\.span.file))
+    let lost: [Diagnostic] = LostLayers(
+      filesIn: new.tree, since: old.tree, settings: new.settings, cache: cache
+    )
+    .diagnostics(from: old.keySpace, to: new.keySpace, severity: .warning)
+    .filter { !guarded.contains($0.span.file) }
+    let orphans: [Diagnostic] = OrphanedOverrides(
+      from: (old.tree, old.settings), to: (new.tree, new.settings), cache: cache
+    ).warnings(besides: guarded.union(lost.map(\.span.file)))
+    return (lost + orphans).map { $0.asMistake() }
+  }
+
+  /// Returns the test of whether a file may have caused a change of the source's keys.
+  private func affectedFiles(among files: [SourceTree.Difference]) -> (String) -> Bool {
+    guard !changes.isEmpty else { return { _ in false } }
+    guard !only.isAll else { return { _ in true } }
+    let compiler = UnitCompiler(new.tree, new.settings, cache, by: JsonnetDeadline())
+    let plans: [CompositionPlan] = [old, new].map { CompositionPlan($0.settings, in: $0.tree) }
+    func documents(of path: String) -> [ConfigPath] {
+      guard let name: String = PublishingRules(settings: new.settings).name(ofPath: path),
+        new.settings.composition(of: name) != nil
+      else { return compiler.keys(ofFile: path) }
+      return plans.flatMap { plan in
+        plan.users[ExactText(name), default: []].map {
+          plan.documents[$0].path(under: new.settings.prefix)
+        }
+      }
+    }
+    let lineages: [[ConfigPath]] = changes.map { Array(sequence(first: $0.key, next: \.parent)) }
+    let edited = Set(files.flatMap { documents(of: $0.path) })
+    // A key outside the edited files has changed through a reference, an import or a rule, so any file can be the cause.
+    guard !lineages.contains(where: edited.isDisjoint) else { return { _ in true } }
+    let changed = Set(lineages.joined())
+    return { documents(of: $0).contains(where: changed.contains) }
+  }
+}
+
+extension Settings {
+  /// Returns true if a diagnostic is a mistake that no setting allows.
+  func refuses(_ diagnostic: Diagnostic) -> Bool {
+    diagnostic.mistake?.settings.isDisjoint(with: lenientSettings) == true
+  }
+
+  var hasLayers: Bool { !layers.isEmpty || !compositions.isEmpty }
+}
