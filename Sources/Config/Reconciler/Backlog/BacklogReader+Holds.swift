@@ -9,7 +9,8 @@ extension BacklogReader {
     var staged: HoldList.Hold?
     // An operator may reject a commit because its files can't be read. It then holds nothing.
     if let settings: RolloutSettings = backlog.baseline.staging,
-      var state = try? await state(of: LiveFiles(id))
+      var state = try? await state(of: LiveFiles(id)),
+      try await mayHaveBeenTried(id, rejection, after: chain, in: backlog)
     {
       state.keys = try await missing(chain.rollbacks, in: id, keys: state.keys).applied(
         to: state.keys)
@@ -19,6 +20,18 @@ extension BacklogReader {
     }
     backlog.holds.add(
       staged: staged, own: try await ownChange(of: id, rejection, after: chain.base, live: backlog))
+  }
+
+  /// Returns false for an invalid commit that an operator has rejected. No canary had the changes that it carries.
+  private func mayHaveBeenTried(
+    _ id: CommitID, _ rejection: RejectionRecord, after chain: Chain, in backlog: Backlog
+  ) async throws -> Bool {
+    guard rejection.isByOperator else { return true }
+    let facts: CommitFacts = try await facts(of: id, after: backlog.baseline.files?.commit)
+    switch try await result(for: facts, after: chain, live: backlog.live) {
+    case .valid: return true
+    case .invalid: return false
+    }
   }
 
   /// Adds the holds of the rejected commits that a merge brings in, as that of `git pull` does.

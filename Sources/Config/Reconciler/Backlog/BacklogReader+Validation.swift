@@ -118,7 +118,7 @@ extension BacklogReader {
       hint: "revert or fix the changes, or run 'configsync rollout retry --reason TEXT'")
   }
 
-  private func result(for facts: CommitFacts, after chain: Chain, live: PublishedState) async throws
+  func result(for facts: CommitFacts, after chain: Chain, live: PublishedState) async throws
     -> BacklogCache.Result
   {
     let key = BacklogCache.Key(commit: facts.commit, base: chain.base)

@@ -101,7 +101,7 @@ struct RolloutReader {
     return nil
   }
 
-  /// Returns the first revision that has a value which a commit outside the branch introduced.
+  /// Returns the first revision that has a change which a commit outside the branch introduced.
   private func heir(of commit: CommitID, _ rejection: RejectionRecord, in backlog: Backlog)
     async throws -> PendingRevision?
   {
@@ -111,11 +111,16 @@ struct RolloutReader {
     else { return nil }
     // A rollout is known by its revision's last commit. Any other change is held from the commit that makes it.
     let staged: [PendingRevision] = backlog.revisions().filter { !$0.isWayBack }
-    let heirs: [PendingRevision] =
+    var heirs: [PendingRevision] =
       staged.filter { !$0.staged.isDisjoint(with: hold.remaining(in: $0.state)) }
       + backlog.commits.compactMap(\.revision).filter {
         !Set($0.changes).subtracting($0.staged).isDisjoint(with: hold.remaining(in: $0.state))
       }
+    for revision in backlog.commits.compactMap(\.revision) where !hold.edits.isEmpty {
+      let texts: HoldList.Texts = try await reader.texts(
+        of: Set(hold.edits.keys), in: revision.commit)
+      if !hold.remaining(in: texts).isEmpty { heirs.append(revision) }
+    }
     for revision in heirs where try await !inputs.source.isAncestor(revision.commit, of: commit) {
       return revision
     }
