@@ -76,3 +76,67 @@ seal db.yaml password short
 commit && says 1 'with its secrets decrypted' apply --secret-folder "$work/mounted"
 seal db.yaml password long-enough-now && ship
 has /db/password long-enough-now
+
+# A password that was sealed since doesn't return in plaintext, and a document's other fields do return.
+sed -i /^files/d configsync.yaml && echo 'files: [{match: doc.yaml, encode: document}]' >>configsync.yaml
+echo 'host: good' >doc.yaml && seal doc.yaml password first && echo 'password: leaked' >mail.yaml && ship
+before=$(revision_of /doc)
+seal mail.yaml password rotated && seal doc.yaml password second && ship
+sed -i s/good/bad/ doc.yaml && ship
+for emergency in '' --emergency; do
+  says 0 'stay as they are: /doc, /mail/password' configsync rollback --to "$before" $emergency --dry-run
+done
+configsync rollback --to "$before" --emergency --reason incident >/dev/null
+has /mail/password rotated
+has /doc '{"host":"good","password":"second"}'
+configsync rollback --to "$before" >/dev/null
+apply --secret-folder "$work/mounted" >/dev/null
+has /mail/password rotated
+
+# One commit of a revision goes back without the rotation beside it.
+sed -i s/good/draft/ doc.yaml && commit
+seal doc.yaml password third && commit
+sed -i s/draft/bad/ doc.yaml && ship
+bad=$(git rev-parse --short=9 HEAD)
+says 0 "configsync rollback $bad" configsync rollback HEAD --emergency --reason incident
+has /doc '{"host":"good","password":"third"}'
+configsync rollback HEAD >/dev/null
+apply --secret-folder "$work/mounted" >/dev/null
+
+# A URL gets its earlier host with the current password, also without a clone.
+# shellcheck disable=SC2016
+printf 'host: good.internal\nurl: "pg://shop:${./password}@${./host}/shop"\n' >shop.yaml && seal shop.yaml password first && ship
+before=$(revision_of /shop/host)
+sed -i s/good.internal/bad.internal/ shop.yaml && ship
+(cd "$work" && says 0 '0 added, 2 changed' configsync rollback --to "$before" --emergency --dry-run)
+says 0 '0 added, 2 changed' configsync rollback --to "$before" --emergency --dry-run
+seal shop.yaml password second && ship
+configsync rollback --to "$before" --emergency --reason incident >/dev/null
+has /shop/url pg://shop:second@good.internal/shop
+configsync rollback --to "$before" >/dev/null
+apply --secret-folder "$work/mounted" >/dev/null
+
+# Keeping the secret of a commit doesn't make its rollback wait for a freeze.
+before=$(git rev-parse HEAD)
+seal shop.yaml password third && sed -i s/good.internal/bad.internal/ shop.yaml && ship
+echo "freeze: [{cron: '0 $(date -u +%-H) * * *', duration: 3h}]" >>configsync.yaml && ship
+configsync rollback --to "$before" >/dev/null
+apply --secret-folder "$work/mounted" >/dev/null
+has /shop/url pg://shop:third@good.internal/shop
+sed -i /^freeze/d configsync.yaml && commit && apply --secret-folder "$work/mounted" --during-freeze over >/dev/null
+
+# A rotation that waits stays on the branch, unless it is rejected.
+echo 'size: 6' >web.yaml && ship
+seal shop.yaml password fourth && commit
+says 0 'are not live yet, and are not reverted' configsync rollback --to "$before" --dry-run
+configsync reject HEAD --reason 'wrong password' >/dev/null
+says 0 'refused or rejected commits are reverted' configsync rollback --to "$before"
+echo 'size: 7' >web.yaml && commit
+apply --secret-folder "$work/mounted" >/dev/null
+has /web/size 7
+has /shop/password third
+
+# The consent to one value in plaintext publishes no other.
+echo 'url: pg://shop:hunter2@db' >leak.yaml && commit
+git init -q --bare "$work/origin.git" && git remote add origin "$work/origin.git" && git push -qu origin HEAD
+says 1 'would also cover /leak/url' configsync set web/demo 'smtp://guest:guest@mail' --new --allow-plaintext --push --source acme

@@ -3,8 +3,9 @@ package import ConfigModel
 /// The definition of a rollback: a change that equals undoing some earlier revisions.
 ///
 /// The caller offers revisions, latest first. Each one that stands between the live and the desired
-/// values is undone as a whole. The change is a rollback once no difference remains.
+/// values is undone as a whole, except that the live secrets may stay. The change is a rollback once no difference remains.
 package struct RollbackMatch {
+  private let live: KeySpace
   private let desired: KeySpace
   private let isInScope: (ConfigPath) -> Bool
   /// The values that still differ from the desired ones; nil for an absent key.
@@ -13,6 +14,7 @@ package struct RollbackMatch {
   package init(
     from live: KeySpace, to desired: KeySpace, where isInScope: @escaping (ConfigPath) -> Bool
   ) {
+    self.live = live
     self.desired = desired
     self.isInScope = isInScope
     for change in KeySpaceDiff(from: live, to: desired).changes where isInScope(change.key) {
@@ -41,9 +43,17 @@ package struct RollbackMatch {
     for change in changes where isInScope(change.key) {
       let wanted: ValuePart? = desired.part(at: change.key)
       let current: ValuePart? = remaining.removeValue(forKey: change.key) ?? wanted
-      let result: ValuePart? = ValueEdit(change).undone(in: current)
+      var result: ValuePart? = ValueEdit(change).undone(in: current)
+      if change.new.hasSecret(replacing: change.old), keepsSecrets(of: change.key) {
+        let rest = ValueEdit(from: wanted, to: current)
+        result = rest.isUndone(in: change.old.map { ValuePart($0) }) ? wanted : current
+      }
       if result != wanted { remaining.updateValue(result, forKey: change.key) }
     }
     return true
+  }
+
+  private func keepsSecrets(of key: ConfigPath) -> Bool {
+    desired[key]?.secret != nil && desired[key].ciphertexts == live[key].ciphertexts
   }
 }

@@ -16,7 +16,7 @@ package enum ValuePart: Hashable {
       ?? (item.form == .null ? .scalar([]) : .text(item.value))
   }
 
-  private init(_ value: ConfigValue) {
+  init(_ value: ConfigValue) {
     switch value.content {
     case .string(let text): self = .text(Array(text.utf8))
     case .secret(let secret): self = .list(secret.parts.map { .scalar(Array($0.written.utf8)) })
@@ -79,7 +79,7 @@ extension ValuePart {
     return merge(base: parts[0], ours: parts[1], theirs: parts[2], by: .lines)?.json
   }
 
-  private var json: [UInt8] {
+  var json: [UInt8] {
     func join(_ pieces: [[UInt8]], between open: String, and close: String) -> [UInt8] {
       Array(open.utf8) + Array(pieces.joined(separator: ",".utf8)) + Array(close.utf8)
     }

@@ -68,9 +68,8 @@ package struct EmergencyRollback: Sendable {
     (changes, marks) = try await history.changes(undoing: undone, keeping: kept)
     if let part { (changes, marks) = try part.limiting(changes, marks: marks) }
     if request.keepsSecrets {
-      let secrets = await KeptSecrets(
-        live: status.liveFiles, earlier: target.restored.files, result: planned.files, in: files)
-      secrets.keep(in: &changes, marks: &marks, preview: &preview)
+      try await KeptSecrets(of: source, since: target.restored, result: planned.files, in: files)
+        .keep(in: &changes, marks: &marks, preview: &preview)
     }
     if target.undone == nil {
       try await noteReach(
@@ -204,13 +203,15 @@ package struct EmergencyRollback: Sendable {
   private mutating func noteSecrets(
     since revision: Int64, of source: StoredSource, for request: RollbackRequest
   ) async throws {
-    let secrets: [StoredChange] = changes.filter { $0.new?.secrecy ?? .plain != .plain }
+    let secrets: [StoredChange] = changes.filter {
+      $0.new.isSecret && !(request.keepsSecrets && $0.old.isSecret)
+    }
     let commits: [ConfigPath: CommitID] = try await source.firstChanges(
       of: secrets.map { ConfigPath(key: $0.name) }, after: revision)
     try preview.note(
       returning: secrets.map {
         ReturningSecret(
-          key: $0.name, commit: commits[ConfigPath(key: $0.name)], isReplaced: $0.old != nil)
+          key: $0.name, commit: commits[ConfigPath(key: $0.name)], isReplaced: $0.old.isSecret)
       },
       for: request)
   }
@@ -278,7 +279,7 @@ package struct EmergencyRollback: Sendable {
   }
 
   private mutating func describe(secrets lineage: SourceLineage) {
-    let encrypted = Set(changes.filter { $0.old?.secrecy ?? .plain != .plain }.map(\.key))
+    let encrypted = Set(changes.filter(\.old.isSecret).map(\.key))
     let values: [[VisibleValue?]] = Redactor { lineage.hasSecret(at: $0) || encrypted.contains($0) }
       .redact(
         changes.map { ($0.key, [$0.old, $0.new].map { $0.map { .init(stored: $0.value) } }) })

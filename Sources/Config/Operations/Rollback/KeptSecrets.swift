@@ -1,6 +1,8 @@
+import Checkout
 import Compiler
 import Reconciler
 import RecordModel
+import Records
 import StoreModel
 
 /// Keeps the current secrets through an emergency rollback to an earlier state.
@@ -11,15 +13,21 @@ struct KeptSecrets {
   private let earlier: KeySpace?
   /// The earlier values with the current secrets.
   private let result: KeySpace?
+  /// The keys whose secrets have changed outside Git.
+  private let rotated: Set<String>
 
   /// - Parameter files: those of the user's clone. It may be unrelated or behind, and the rollback doesn't depend on it.
-  init(live: LiveFiles?, earlier: LiveFiles, result: LiveFiles?, in files: FileHistory?) async {
+  init(
+    of source: StoredSource, since state: SourceTimeline.State, result: LiveFiles?,
+    in files: FileHistory?
+  ) async throws {
+    rotated = try await Set(source.rotatedKeys(after: state.revision))
     func keys(of state: LiveFiles?) async -> KeySpace? {
       guard let state else { return nil }
       return try? await files?.keys(of: state)
     }
-    self.live = await keys(of: live)
-    self.earlier = await keys(of: earlier)
+    live = await keys(of: source.status.liveFiles)
+    earlier = await keys(of: state.files)
     self.result = await keys(of: result)
   }
 
@@ -27,7 +35,7 @@ struct KeptSecrets {
   func keep(
     in changes: inout [StoredChange], marks: inout [StoredChange], preview: inout RollbackPreview
   ) {
-    let kept: [StoredChange] = changes.filter(replacesSecret)
+    let kept: [StoredChange] = changes.filter { replacesSecret($0, among: changes) }
     var merged: [[UInt8]: StoredChange] = [:]
     var unrestored: [String] = []
     for change in kept {
@@ -36,7 +44,7 @@ struct KeptSecrets {
         unrestored.append(change.name)
         continue
       }
-      guard wanted.value != current.value else { continue }
+      guard live?.part(at: key) != result?.part(at: key) else { continue }
       merged[change.key] = change.leading(to: wanted, from: current, or: nil)
       if merged[change.key] == nil { unrestored.append(change.name) }
     }
@@ -50,13 +58,25 @@ struct KeptSecrets {
     )
   }
 
-  private func replacesSecret(_ change: StoredChange) -> Bool {
-    guard let current: StoredItem = change.old, current.secrecy != .plain, change.new != nil else {
-      return false
-    }
+  private func replacesSecret(_ change: StoredChange, among changes: [StoredChange]) -> Bool {
+    guard change.old.isSecret, change.new != nil else { return false }
+    guard let live, let earlier else { return !change.onlyRepeats(changes) }
     let key = ConfigPath(key: change.name)
-    // If the files agree, the secret has changed outside Git.
-    guard let live, let earlier, !live[key].hasValue(of: earlier[key]) else { return true }
-    return live[key].hasSecret(replacing: earlier[key])
+    return rotated.contains(change.name) || live[key].hasValue(of: earlier[key])
+      || live[key].hasSecret(replacing: earlier[key])
+  }
+}
+
+extension StoredChange {
+  /// Returns true if the changes of plain keys explain the whole change, as that of a host does for a URL.
+  fileprivate func onlyRepeats(_ changes: [StoredChange]) -> Bool {
+    guard new.isSecret, var text: [UInt8] = old?.plaintext?.exposed else { return false }
+    for change in changes where !change.old.isSecret && !change.new.isSecret {
+      guard let from: [UInt8] = change.old?.value, let to: [UInt8] = change.new?.value,
+        max(from.count, to.count) >= StoredHistory.distinctiveBytes, !from.isEmpty
+      else { continue }
+      text.replace(from, with: to)
+    }
+    return text == new?.plaintext?.exposed
   }
 }

@@ -43,12 +43,13 @@ package struct Rollback {
   /// - Parameters:
   ///   - waiting: if set, a revert also undoes all commits after this one.
   ///   - live: the live files, which verify the revert of a live change if `parent` does not compile.
+  ///   - accepted: the files whose secrets a restore keeps; nil for those of `parent`.
   ///   - reach: the keys whose change a revert undoes; nil for those of `cache`.
   /// - Throws: `GitError.conflicts` if later commits have changed the same values.
   package init(
     _ goal: Goal, onto parent: CommitID, droppingAllAfter waiting: LiveFiles? = nil,
     verifiedOn live: LiveFiles? = nil, keeping secrets: EarlierFiles.KeptSecrets = .ciphertexts([]),
-    reaching reach: KeyFilter? = nil, in repository: GitRepository,
+    of accepted: LiveFiles? = nil, reaching reach: KeyFilter? = nil, in repository: GitRepository,
     cache: CompileCache = CompileCache()
   ) async throws {
     self.parent = parent
@@ -87,7 +88,8 @@ package struct Rollback {
       }
       var target: SourceTree = try await load(before)
       if rules == .kept {
-        target = EarlierFiles(target, for: files, keeping: secrets, cache: cache).tree
+        let current: SourceTree = try await load(accepted ?? LiveFiles(parent))
+        target = EarlierFiles(target, for: current, keeping: secrets, cache: cache).tree
       }
       let undone: SourceTree = try await load(after)
       var plan = try RollbackPlan(

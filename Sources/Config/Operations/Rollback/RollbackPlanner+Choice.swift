@@ -225,6 +225,17 @@ extension RollbackPlanner {
       let without: KeySpace = try await history.keys(
         of: files.adding(LiveFiles.Rollback(commit: parent, parent: commit)))
     else { return false }
+    if files.commit != commit,
+      let earlier: KeySpace = try await history.keys(of: LiveFiles(parent)),
+      let own: KeySpace = try await history.keys(of: LiveFiles(commit)),
+      KeySpaceDiff(from: earlier, to: own).changes.contains(where: {
+        $0.new?.secret == nil
+          && ValueEdit($0).statuses(in: new.part(at: $0.key)).contains(.conflicting)
+      })
+    {
+      // A plain revert would conflict with a later commit of the revision.
+      return false
+    }
     let match = RollbackMatch(from: new, to: without) { _ in true }
     // The first parent of a `git pull` may differ only in code.
     let isMerge: Bool = try repository.facts(of: commit).parents.count > 1

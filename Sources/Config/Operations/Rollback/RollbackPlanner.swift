@@ -53,11 +53,13 @@ package struct RollbackPlanner {
     // The branch still has the values that an emergency rollback has undone.
     let inGit: LiveFiles? = live?.committed
     let secrets: SecretHistory = try await secretHistory(for: choice, live: live ?? LiveFiles(tip))
+    let accepted: LiveFiles? = try await liveSecrets(inPlaceOf: tip, after: inGit)
     let (rollback, kept) = try await prepare(
       goal, of: choice, onto: tip, after: inGit,
-      keeping: request.keepsSecrets ? .all : .ciphertexts(secrets.unchanged))
+      keeping: request.keepsSecrets ? .all : .ciphertexts(secrets.unchanged), of: accepted)
     if request.isRestore {
-      try await note(secrets, in: rollback, after: live, to: &decision.preview)
+      try await note(
+        secrets, in: rollback, after: live, dropsWaiting: accepted != nil, to: &decision.preview)
     }
     try noteReach(of: rollback, keeping: kept, in: &decision)
     var approvals: [Approval] = []
@@ -154,7 +156,7 @@ package struct RollbackPlanner {
 
   private func prepare(
     _ goal: Rollback.Goal, of choice: Choice, onto tip: CommitID, after live: LiveFiles?,
-    keeping secrets: EarlierFiles.KeptSecrets
+    keeping secrets: EarlierFiles.KeptSecrets, of accepted: LiveFiles?
   ) async throws -> (rollback: Rollback, kept: [ConfigPath]) {
     let revertsWaiting: Bool = request.revertsWaiting && !request.isRestore
     if revertsWaiting, live == nil {
@@ -166,7 +168,8 @@ package struct RollbackPlanner {
     func plan(reaching keys: KeyFilter) async throws -> Rollback {
       try await Rollback(
         goal, onto: tip, droppingAllAfter: revertsWaiting ? live : nil,
-        verifiedOn: choice.wasLive ? live : nil, keeping: secrets, reaching: keys, in: repository,
+        verifiedOn: choice.wasLive ? live : nil, keeping: secrets, of: accepted, reaching: keys,
+        in: repository,
         cache: cache)
     }
     let rollback: Rollback = try await plan(reaching: cache.only)
@@ -178,42 +181,6 @@ package struct RollbackPlanner {
       try await checkHadEffect(choice, reverting: goal)
     }
     return try await extending(rollback, of: goal, plan: plan)
-  }
-
-  private func secretHistory(for choice: Choice, live: LiveFiles) async throws -> SecretHistory {
-    guard case .restore(let files) = choice.goal,
-      let earlier: KeySpace = try await history.keys(of: files)
-    else {
-      return SecretHistory()
-    }
-    var secrets = try await SecretHistory(from: earlier, to: history.keys(of: live) ?? .empty)
-    if let source, let revision: Int64 = choice.lastSharedRevision {
-      secrets.changes = try await source.firstChanges(of: secrets.differing, after: revision)
-    }
-    return secrets
-  }
-
-  /// Names the secrets that return, including those whose replacement is not live yet.
-  private func note(
-    _ secrets: SecretHistory, in rollback: Rollback, after live: LiveFiles?,
-    to preview: inout RollbackPreview
-  ) async throws {
-    guard let result: KeySpace = compileValues(rollback.files, cache: cache).keySpace else {
-      return
-    }
-    var waiting: [ReturningSecret] = []
-    if let live, let before: KeySpace = try await history.keys(of: live),
-      let latest: KeySpace = try await history.keys(of: LiveFiles(rollback.parent))
-    {
-      waiting = SecretHistory(from: before, to: latest).returning(in: result)
-    }
-    let others: [ReturningSecret] = secrets.returning(in: result).filter {
-      !waiting.map(\.key).contains($0.key)
-    }
-    let returning: [ReturningSecret] = waiting + others
-    try preview.note(returning: returning, for: request)
-    preview.note(
-      kept: secrets.changed.filter { request.keepsSecrets && !returning.map(\.key).contains($0) })
   }
 
   /// Returns nil if the live files are unknown, or not part of this branch.

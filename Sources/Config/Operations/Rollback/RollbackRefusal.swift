@@ -28,7 +28,8 @@ package struct RollbackRefusal: Sendable {
     var history = CommitHistory(by: nil) { $0 == 1 ? live : nil }
     history.isExemptRollback = true
     let policy: RollbackPolicy = (readSettings(live) ?? Settings()).rollbacks
-    if codes.contains(where: { $0.waiver == .plaintext }) {
+    // A rollback is exempt from `secret.unsealed`, so that comes from a waiting commit.
+    if codes.contains(where: { $0.waiver == .plaintext && $0 != .secretUnsealed }) {
       remedy = "To publish the value in plaintext again, add --allow-plaintext"
     } else if policy != .always,
       alone?.diagnostics.errorsBesideTrust.allSatisfy({ $0.code == .pruneProtected }) == true

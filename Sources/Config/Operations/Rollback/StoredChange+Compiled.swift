@@ -19,7 +19,7 @@ extension StoredChange {
       if goal.secret == nil {
         item.value = goal.value
       } else if let plaintext: [UInt8] = item.plaintext?.exposed,
-        let value: [UInt8] = ValuePart.undo(from: goal.value, to: compiled.value, in: plaintext)
+        let value: [UInt8] = goal.plaintext(given: compiled, plaintext)
       {
         item.secrecy = .encrypted(Plaintext(value))
       } else {
@@ -31,4 +31,8 @@ extension StoredChange {
     }
     return nil
   }
+}
+
+extension StoredItem? {
+  var isSecret: Bool { self?.secrecy ?? .plain != .plain }
 }

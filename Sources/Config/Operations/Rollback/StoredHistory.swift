@@ -31,7 +31,7 @@ struct StoredHistory {
   private typealias Items = [[UInt8]: StoredItem]
 
   /// The length from which a value in another key counts as a copy. Shorter ones, such as `false`, match by chance.
-  private static let distinctiveBytes: Int = 6
+  static let distinctiveBytes: Int = 6
 
   let prefixes: Set<ConfigPath>
   let delegated: DelegatedPrefixes
