@@ -13,10 +13,11 @@ struct AmbiguousTextTests {
     ("mode: auto", "mode: off", "warning text.boolean"), ("tag: latest", "tag: '1.10'", ""),
     ("tag: latest", "tag: 1.9", ""), ("ratio: 0.25", "ratio: 0.50", ""),
     ("image: {tag: a}", "image: nginx:1.25", ""), ("image: a", "image:\n  nginx:1.25", ""),
-    ("db: {host: a}", "db: null", ""), ("args: [a]", "args: -v", ""), ("a: 1", "on: push", ""),
+    ("{db: {host: a}, b: 1}", "db: null", ""), ("args: [a]", "args: -v", ""),
+    ("a: 1", "on: push", ""),
     ("env: [{value: a}]", "env: [{value: 0.50}, {value: a}]", ""),
     ("tags: ['1.9']", "tags: ['1.9', 1.10]", "error number.lossy"),
-    ("ports: {}", "ports: {'http:80': null}", "warning null.dropped"),
+    ("{ports: {}, b: 1}", "ports: {'http:80': null}", "warning null.dropped"),
   ])
   func anOverrideIsJudgedByWhatItOverrides(base: String, override: String, summary: String) {
     #expect(diagnostics(base, override, under: "layers: {prod: [base]}").summary == summary)
@@ -46,7 +47,8 @@ struct AmbiguousTextTests {
     let tree: SourceTree = configuredTree(
       settings: "protect: [\(pattern)]", files: ["a.yaml": "x: 1"])
     let compilation: Compilation = compileValues(tree)
-    #expect(TreeReview(of: tree, compilation.settings, compilation.keySpace).warnings.summary == summary)
+    #expect(
+      TreeReview(of: tree, compilation.settings, compilation.keySpace).warnings.summary == summary)
   }
 
   /// Returns what `validate` shows for a commit that adds an override.

@@ -1,6 +1,6 @@
 import ConfigModel
-import TextCoding
 import Testing
+import TextCoding
 
 @testable import Compiler
 
@@ -25,6 +25,10 @@ struct UnsealedSecretTests {
     (pem("OPENSSH PRIVATE KEY").replacing("\n", with: "\\n"), true),
     (Base64.padded.encode(pem("RSA PRIVATE KEY").utf8), true),
     ("AGE-SECRET-KEY-1" + String(repeating: "Q", count: 58), true),
+    ("shop:hunter2@tcp(db:3306)/shop", true), ("shop:${PASS}@tcp(db:3306)/shop", false),
+    ("shop@tcp(db:3306)/shop", false), ("postgres://shop:Xy[9kq@db", true),
+    ("postgres://shop:a;b@db", true),
+    ("jdbc:sqlserver://db:1433;user=shop@db;encrypt=true", false),
     ("postgres://shop@db:5432/shop", false), ("https://host:8443/a@b", false),
     ("postgres://shop:${./password}@db", false), ("postgres://${USER:shop}:${PASS:x}@db", false),
     ("postgres://shop:$PASSWORD@db", false), ("postgres://shop:{{ .password }}@db", false),
@@ -32,7 +36,8 @@ struct UnsealedSecretTests {
     ("postgres://shop:%s@db", false), ("postgres://shop:@db", false),
     ("jdbc:mysql://db/shop?password=${PASS}", false), ("oci://registry:5000/a@sha256:0", false),
     (pem("CERTIFICATE"), false), (pem("PUBLIC KEY"), false), (pem("PRIVATE KEY", "..."), false),
-    (pem("ENCRYPTED PRIVATE KEY"), false), (pem("RSA PRIVATE KEY", "Proc-Type: 4,ENCRYPTED"), false),
+    (pem("ENCRYPTED PRIVATE KEY"), false),
+    (pem("RSA PRIVATE KEY", "Proc-Type: 4,ENCRYPTED"), false),
   ])
   func onlyALiteralSecretCounts(text: String, isSecret: Bool) {
     #expect(UnsealedSecrets.areIn(Array(text.utf8)) == isSecret)
@@ -52,7 +57,7 @@ struct UnsealedSecretTests {
   @Test(
     arguments: [
       ("prod/db/url", "redis://:hunter2@cache", true), ("prod/db/password", "hunter2", true),
-      ("prod/db/password", "", false), ("prod/db/user", "hunter2", false),
+      ("prod/db/user", "hunter2", false),
     ], ["", "encode: document"])
   func anEditRefusesPlaintextUnlessItIsAllowed(
     edit: (key: String, value: String, isRefused: Bool), settings: String
@@ -96,6 +101,9 @@ struct UnsealedSecretTests {
       ) { _ in Array(repeating: 0, count: 48) }
     }
     #expect(edit.files == [file])
+    #expect(
+      edit.warnings.contains { $0.contains("stays in plaintext") }
+        == (isSecret && key == "prod/tag"))
   }
 
   @Test func theLayerForSecretsMustBeOneOfTheFiles() {

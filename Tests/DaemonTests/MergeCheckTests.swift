@@ -56,7 +56,7 @@ struct MergeCheckTests {
     #expect(try await status(live: live) == "success: valid if merged")
     try git.commit(["a.yaml": "x: 30\n"], "Address the review")
     #expect(
-      try await status(live: live).contains("'overwritten: skip'") == (overwritten == "apply"))
+      try await status(live: live).contains("'overwritten: apply'") == (overwritten == "apply"))
   }
 
   @Test(arguments: ["always", "checked"]) func aFreezeIsNamedUnlessTheMergePassesIt(

@@ -53,6 +53,7 @@ struct MistakeTests {
       .textConflict, settings: raw,
       bad: ["prod/a.conf": "<<<<<<< HEAD\na\n=======\nb\n>>>>>>> topic\n"]),
     Row(.textBoolean, "debug: off\n"),
+    Row(.textBoolean, "other: &quiet off\ndebug: *quiet\n"),
     Row(.textBoolean, good: ["prod/own.yaml": "tls: true"], bad: ["prod/own.yaml": "tls: No"]),
     Row(
       .textBoolean, settings: "encode: document", good: ["prod/own.yaml": "a: [{tls: true}]"],
@@ -69,6 +70,7 @@ struct MistakeTests {
       ]),
     Row(.jsonEmpty, good: ["prod/own.json": #"{"a": 1}"#], bad: ["prod/own.json": ""]),
     Row(.nullImplicit, "db:\n  # host: prod\n"),
+    Row(.nullImplicit, good: ["prod/own.yaml": "a: 1\nb: 2"], bad: ["prod/own.yaml": "a: 1\nb:"]),
     Row(.rootText, bad: ["prod/own.yaml": "port:8080"]),
     Row(
       .lineAmbiguous, settings: "files: [{match: '**/*.ini', syntax: ini}]",
@@ -250,6 +252,23 @@ struct MistakeTests {
     #expect(try await source.push(source.bad, "Remove the phone", by: "bob@b") == [])
   }
 
+  @Test(arguments: [("base/shop.yaml", []), ("prod/shop.yaml", [DiagnosticCode.numberZero])])
+  func aMistakeMayMoveOnlyWithinItsDocument(file: String, errors: [DiagnosticCode]) async throws {
+    let row = Row(.numberZero, bad: ["qa/shop.yaml": "zip: 01234\n"])
+    let source = try await Source(row, startsWithMistake: true)
+    var files: [String: String] = source.good
+    files[file]? += "zip: 01234\n"
+    #expect(try await source.push(files) == Set(errors))
+  }
+
+  @Test func aStandingConflictHidesNoSecondOne() async throws {
+    let conflict: String = "<<<<<<< HEAD\na\n=======\nb\n>>>>>>> topic\n"
+    let row = Row(.textConflict, settings: Self.raw, bad: ["prod/a.conf": conflict])
+    let source = try await Source(row, startsWithMistake: true)
+    let files: [String: String] = source.bad.merging(["prod/a.conf": conflict], uniquingKeysWith: +)
+    #expect(try await source.push(files) == [.textConflict])
+  }
+
   @Test func manyStandingMistakesHideNoNewOne() async throws {
     let zips: [String] = (0..<300).map { "z\($0): 0\($0)\n" }
     let source = try await Source(Row(.numberZero, zips.joined()), startsWithMistake: true)
@@ -269,6 +288,6 @@ extension MistakeTests.Row {
   /// True if only a comparison finds the mistake, so that the files alone have no warning.
   fileprivate var isOnlyAChange: Bool {
     [.layerRemoved, .keyOrphaned, .schemaPublishes].contains(code)
-      || [.textBoolean, .textColon, .numberLossy].contains(code) && !good.isEmpty
+      || [.textBoolean, .textColon, .numberLossy, .nullImplicit].contains(code) && !good.isEmpty
   }
 }

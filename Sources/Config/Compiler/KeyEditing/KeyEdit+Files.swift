@@ -10,6 +10,13 @@ extension KeyEdit {
   }
 
   func setting(_ target: KeyTarget, explainer: Explainer) throws -> FileChange? {
+    if let span: SourceSpan = target.definition?.span, target.current?.hasSecret == false,
+      explainer.settings.isSecretsLayer(span.file)
+    {
+      throw EditableFile.Problem(
+        "'\(target.key)' is defined in the layer for secrets (\(span.fileAndLine)). Move it to another file, or seal it"
+      )
+    }
     let slots: [KeySlot] = try SlotSearch(explainer: explainer).slots(
       for: target.key, definedIn: target.definition?.span.file, request: request)
     return try change(of: target.key, definedAt: target.definition?.span, in: slots) { file, path in

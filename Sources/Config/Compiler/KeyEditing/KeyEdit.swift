@@ -81,6 +81,8 @@ package struct KeyEdit: Sendable {
     }
   }
 
+  package var allowsPlaintext: Bool { request.allowsPlaintext }
+
   /// The changed keys; none if the files have errors.
   package var diff: KeySpaceDiff {
     KeySpaceDiff(from: before.knownKeys ?? .empty, to: after.keySpace ?? before.knownKeys ?? .empty)
@@ -121,7 +123,7 @@ package struct KeyEdit: Sendable {
       return []
     case .secret:
       guard let sealer else { throw EditableFile.Problem("secrets can only be sealed in a clone") }
-      try take(sealing(key, by: sealer, explainer: explainer))
+      try seal(key, by: sealer, explainer: explainer)
       return []
     case .sealed(let value):
       let placing: Sealer = { file, path, _, _ in
@@ -131,7 +133,7 @@ package struct KeyEdit: Sendable {
         }
         return value
       }
-      try take(sealing(key, by: placing, explainer: explainer))
+      try seal(key, by: placing, explainer: explainer)
       return []
     case .text, .copy:
       let target = try KeyTarget(assignment, in: request, explainer: explainer)
@@ -150,6 +152,19 @@ package struct KeyEdit: Sendable {
           "'\(key)' gets a fixed value, and no longer follows the keys that it refers to")
       }
       return [target]
+    }
+  }
+
+  private mutating func seal(_ key: ConfigPath, by sealer: Sealer, explainer: Explainer) throws {
+    let step: FileChange? = try sealing(key, by: sealer, explainer: explainer)
+    take(step)
+    // Another tool reads that file, and may depend on the value.
+    if let step, explainer.settings.isSecretsLayer(step.file),
+      let old: SourceSpan = explainer.definition(of: key)?.span, old.file != step.file
+    {
+      warnings.append(
+        "the earlier value of '\(key)' stays in plaintext at \(old.fileAndLine). Remove it once no other tool needs it"
+      )
     }
   }
 

@@ -34,14 +34,18 @@ struct AddedMistakes {
         + (HiddenRules(of: side.settings)?.warnings(
           about: changesRules ? Array(side.tree.files) : changed) ?? [])
     }
+    var documents = Documents(old: old, new: new, cache: cache)
     let written: [Diagnostic] = mistakes(of: new, among: files.compactMap(\.new))
-      .added(in: new.tree, since: mistakes(of: old, among: files.compactMap(\.old)), in: old.tree)
+      .added(in: new.tree, since: mistakes(of: old, among: files.compactMap(\.old)), in: old.tree) {
+        isMove(from: $0, to: $1, &documents)
+      }
       .filter(new.settings.refuses)
     let places = Set(written.map(\.span))
     let all: [Diagnostic] =
-      written + replacedTypes().filter { !places.contains($0.span) } + lostOverrides()
+      written + (replacedTypes() + emptiedValues()).filter { !places.contains($0.span) }
+      + lostOverrides()
     guard !all.isEmpty else { return ([], []) }
-    let isAffected: (String) -> Bool = affectedFiles(among: files)
+    let isAffected: (String) -> Bool = affectedFiles(among: files, &documents)
     func isHarmful(_ mistake: Diagnostic) -> Bool {
       // A stricter schema changes no key, so only the owner of the key matters.
       if let key: ConfigPath = mistake.key {
@@ -79,6 +83,30 @@ struct AddedMistakes {
     return found.uniqueByPlace()
   }
 
+  /// Returns the names that have lost their value, as by an unset variable of a template, and so delete a live key.
+  private func emptiedValues() -> [Diagnostic] {
+    let known = Set(old.diagnostics.filter { $0.code == .nullDropped })
+    guard new.diagnostics.contains(where: { $0.code == .nullDropped && !known.contains($0) }) else {
+      return []
+    }
+    let explainer = Explainer(tree: new.tree, settings: new.settings, keySpace: new.keySpace)
+    let fields: [ConfigPath] = changes.flatMap {
+      KeySpace.fields(at: $0.key, from: $0.old?.structured, to: $0.new?.structured)
+    }
+    return fields.lazy.filter { field in
+      new.keySpace.value(at: field) == nil && old.keySpace.value(at: field)?.content != .string("")
+    }
+    .prefix(CompilerLimits.mistakesPerFile).compactMap { field in
+      guard let step: Explanation.Step = explainer.definition(of: field),
+        step.value?.isImplicitNull == true
+      else { return nil }
+      return Diagnostic(
+        .nullImplicit, .warning, at: step.span, "this name has no value, which deletes its key",
+        hint: "write \"\" for an empty string, or remove the line to delete the key"
+      ).asMistake()
+    }.uniqueByPlace()
+  }
+
   private func lostOverrides() -> [Diagnostic] {
     guard new.settings.hasLayers || old.settings.hasLayers else { return [] }
     let guarded = Set(new.diagnostics.filter { $0.code == .composeRemoved }.map(\.span.file))
@@ -93,28 +121,60 @@ struct AddedMistakes {
     return (lost + orphans).map { $0.asMistake() }
   }
 
+  /// Returns true if a mistake that leaves one file for another is live already. In another environment, it is new.
+  private func isMove(from origin: String, to file: String, _ documents: inout Documents) -> Bool {
+    let (before, after) = (documents.of(origin), documents.of(file))
+    guard !before.isEmpty, !after.isEmpty else { return true }
+    let isRename: Bool = new.tree.file(at: origin) == nil || old.tree.file(at: file) == nil
+    return before.contains { document in
+      (only.contains(document) || only.overlaps(prefix: document.inside))
+        && (isRename || after.contains(where: document.overlaps))
+    }
+  }
+
   /// Returns the test of whether a file may have caused a change of the source's keys.
-  private func affectedFiles(among files: [SourceTree.Difference]) -> (String) -> Bool {
+  private func affectedFiles(among files: [SourceTree.Difference], _ documents: inout Documents)
+    -> (String) -> Bool
+  {
     guard !changes.isEmpty else { return { _ in false } }
     guard !only.isAll else { return { _ in true } }
-    let compiler = UnitCompiler(new.tree, new.settings, cache, by: JsonnetDeadline())
-    let plans: [CompositionPlan] = [old, new].map { CompositionPlan($0.settings, in: $0.tree) }
-    func documents(of path: String) -> [ConfigPath] {
-      guard let name: String = PublishingRules(settings: new.settings).name(ofPath: path),
-        new.settings.composition(of: name) != nil
-      else { return compiler.keys(ofFile: path) }
-      return plans.flatMap { plan in
-        plan.users[ExactText(name), default: []].map {
-          plan.documents[$0].path(under: new.settings.prefix)
-        }
-      }
-    }
     let lineages: [[ConfigPath]] = changes.map { Array(sequence(first: $0.key, next: \.parent)) }
-    let edited = Set(files.flatMap { documents(of: $0.path) })
+    let edited = Set(files.flatMap { documents.of($0.path) })
     // A key outside the edited files has changed through a reference, an import or a rule, so any file can be the cause.
     guard !lineages.contains(where: edited.isDisjoint) else { return { _ in true } }
     let changed = Set(lineages.joined())
-    return { documents(of: $0).contains(where: changed.contains) }
+    var known: Documents = documents
+    return { known.of($0).contains(where: changed.contains) }
+  }
+}
+
+/// The documents that a file contributes to, before or after a change. Nothing is computed until one is asked for.
+private struct Documents {
+  let old: AddedMistakes.Side
+  let new: AddedMistakes.Side
+  let cache: CompileCache
+  private lazy var compiler: UnitCompiler = UnitCompiler(
+    new.tree, new.settings, cache, by: JsonnetDeadline())
+  private lazy var plans: [CompositionPlan] = [old, new].map {
+    CompositionPlan($0.settings, in: $0.tree)
+  }
+
+  init(old: AddedMistakes.Side, new: AddedMistakes.Side, cache: CompileCache) {
+    self.old = old
+    self.new = new
+    self.cache = cache
+  }
+
+  mutating func of(_ path: String) -> [ConfigPath] {
+    let settings: Settings = new.settings
+    guard let name: String = PublishingRules(settings: settings).name(ofPath: path),
+      settings.composition(of: name) != nil
+    else { return compiler.keys(ofFile: path) }
+    return plans.flatMap { plan in
+      plan.users[ExactText(name), default: []].map {
+        plan.documents[$0].path(under: settings.prefix)
+      }
+    }
   }
 }
 

@@ -19,7 +19,12 @@ private struct Identity: Hashable {
 
 extension [Diagnostic] {
   /// Returns the diagnostics about a tree that an earlier tree doesn't have, in their order.
-  func added(in tree: SourceTree, since known: [Diagnostic], in old: SourceTree) -> [Diagnostic] {
+  ///
+  /// - Parameter mayMove: returns true if one that has left the first file is the same as one in the second.
+  func added(
+    in tree: SourceTree, since known: [Diagnostic], in old: SourceTree,
+    mayMove: (String, String) -> Bool = { _, _ in true }
+  ) -> [Diagnostic] {
     guard !known.isEmpty else { return self }
     guard self != known else { return [] }
     func inAnyFile(_ diagnostic: Diagnostic) -> Identity? {
@@ -44,8 +49,13 @@ extension [Diagnostic] {
         identity(unmatched[$0])
       }
       var matched = (new: Set<Int>(), old: Set<Int>())
-      for (name, equal) in Dictionary(grouping: open.indices, by: { identity(open[$0]) }) {
+      for (name, alike) in Dictionary(grouping: open.indices, by: { identity(open[$0]) }) {
         guard name != nil, let before: [Int] = earlier[name] else { continue }
+        let origins = Set(before.map { unmatched[$0].span.file })
+        let equal: [Int] = alike.filter { index in
+          let file: String = open[index].span.file
+          return origins.contains(file) || origins.contains { mayMove($0, file) }
+        }
         var order: [Int] = equal
         if equal.count > before.count {
           // Among equal diagnostics, the new ones are those on new lines.

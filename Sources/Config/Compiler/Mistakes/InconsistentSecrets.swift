@@ -17,7 +17,7 @@ struct InconsistentSecrets {
   /// Returns a warning for each such key or field, among as many changes as one edit can make. None quotes a value.
   func warnings(about changes: [KeySpaceDiff.Change]) -> [Diagnostic] {
     changes.prefix(KeyRequest.assignmentLimit).flatMap { change -> [Diagnostic] in
-      guard let new: KeySpace.Item = change.new else { return [] }
+      guard let new: KeySpace.Item = change.new, isInNamespace(new) else { return [] }
       let others: [ConfigPath] = counterparts(of: change.key).filter { keys[$0]?.secret != nil }
       guard !others.isEmpty else { return [] }
       return KeySpace.fields(at: change.key, from: change.old?.structured, to: new.structured)
@@ -33,6 +33,12 @@ struct InconsistentSecrets {
             hint: "seal it with 'configsync secret seal \(field)'")
         }
     }
+  }
+
+  /// Files at the top of a tree without layers are services rather than environments.
+  private func isInNamespace(_ item: KeySpace.Item) -> Bool {
+    settings.hasLayers
+      || PublishingRules(settings: settings).name(ofPath: item.origin.file)?.contains("/") != false
   }
 
   private static func couldBeSecret(_ value: ConfigValue) -> Bool {

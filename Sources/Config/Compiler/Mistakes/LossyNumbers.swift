@@ -36,7 +36,8 @@ enum LossyNumbers {
           .numberLossy, at: source.span(digits.startIndex, digits.endIndex),
           "Jsonnet rounds \(text), which is published as \(rounded)",
           hint: "write \"\(text)\" for a string, or define the number in a YAML or JSON file",
-          related: source.file == output.span.file ? [] : [.init(output.span, "imported by this file")]
+          related: source.file == output.span.file
+            ? [] : [.init(output.span, "imported by this file")]
         ).asMistake()
       }
     }

@@ -15,6 +15,8 @@ package enum UnsealedSecrets {
   private static let encodedPEMStart: [UInt8] = Array("LS0tLS1CRUdJTi".utf8)
   private static let ageStart: [UInt8] = Array("AGE-SECRET-KEY-1".utf8)
   private static let schemeEnd: [UInt8] = Array("://".utf8)
+  /// The end of the credentials in a data source name of Go's MySQL driver.
+  private static let dsnHost: [UInt8] = Array("@tcp(".utf8)
   /// The length of the shortest match, `a://:b@c`.
   private static let shortestBytes: Int = 8
 
@@ -51,7 +53,7 @@ package enum UnsealedSecrets {
 
   /// Rules out most strings without copying them.
   private static func mayHaveSecret(_ bytes: UnsafeRawBufferPointer) -> Bool {
-    bytes.contains(sequence: schemeEnd)
+    bytes.contains(sequence: schemeEnd) || bytes.contains(sequence: dsnHost)
       || bytes.count > pemStart.count * 3
         && [pemStart, encodedPEMStart, ageStart].contains { bytes.contains(sequence: $0) }
   }
@@ -69,8 +71,13 @@ package enum UnsealedSecrets {
       + texts(after: ageStart).map { $0.prefix { $0.isLetter || $0.isDigit } }.filter {
         $0.count == ageKeyCharacters
       }
-    return keys.map { ("a private key", $0) }
-      + texts(after: schemeEnd).compactMap(password).map { ("a URL with a password", $0) }
+    let names: [Bytes] = texts(after: dsnHost).map { rest in
+      let end: Int = rest.startIndex - dsnHost.count
+      let start: Int = bytes[..<end].lastIndex { $0 <= 0x20 || "\"'/".utf8.contains($0) } ?? -1
+      return bytes[(start + 1)...end]
+    }
+    let passwords: [Bytes] = (texts(after: schemeEnd) + names).compactMap(password)
+    return keys.map { ("a private key", $0) } + passwords.map { ("a URL with a password", $0) }
       + (decoded.isEmpty ? [] : secrets(in: decoded))
   }
 
@@ -93,7 +100,12 @@ package enum UnsealedSecrets {
     let url: Bytes = rest.prefix(CompilerLimits.keyBytes).prefix {
       $0 > 0x20 && !"\"'`".utf8.contains($0)
     }
-    let authority: Bytes = url.prefix { !"/?#".utf8.contains($0) }
+    var authority: Bytes = url.prefix { !"/?#".utf8.contains($0) }
+    // JDBC puts its parameters after the host and port, with semicolons.
+    let host: Bytes = authority.prefix { $0 != UInt8(ascii: ";") }
+    if host.drop(while: { $0 != UInt8(ascii: ":") }).dropFirst().allSatisfy(\.isDigit) {
+      authority = host
+    }
     var candidates: [Bytes] = []
     if let at: Int = authority.lastIndex(of: UInt8(ascii: "@")),
       let colon: Int = authority[..<at].firstIndex(of: UInt8(ascii: ":")),
@@ -118,7 +130,8 @@ package enum UnsealedSecrets {
   /// Returns true for a reference, a variable of another tool, or a mask. A URL would escape their characters.
   private static func isPlaceholder(_ text: Bytes) -> Bool {
     text.allSatisfy { $0 == UInt8(ascii: "*") } || text.first == UInt8(ascii: "$")
-      || text.contains { "{}<>[]".utf8.contains($0) } || text.contains("$(".utf8)
+      || ["{}", "<>", "[]"].contains { $0.utf8.allSatisfy(text.contains) }
+      || text.contains("${".utf8) || text.contains("$(".utf8)
       || text.contains("%(".utf8) || text.elementsEqual("%s".utf8)
       || text.first == UInt8(ascii: "%") && text.last == UInt8(ascii: "%")
   }

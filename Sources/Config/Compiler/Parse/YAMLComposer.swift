@@ -150,12 +150,17 @@ struct YAMLComposer {
         message: "nesting exceeds \(CompilerLimits.depth) levels")
     }
     let anchor: String?
-    let node: Node
+    var node: Node
     switch event.kind {
     case .alias(let name): return alias(name, event)
     case .scalar(let text, let isPlain, let tag, let name):
       anchor = name
       node = scalar(text, isPlain: isPlain, tag: tag, event)
+      // With the anchor in its span, the word would pass for a quoted one.
+      if name != nil, node.isPlainUntagged, YAMLDialect.boolean(for: text) != nil {
+        node.value.span.start = SourcePosition(
+          line: event.end.line, column: event.end.column - text.count)
+      }
     case .sequenceStart(let tag, let name):
       anchor = name
       checkTag(tag, is: "seq", event)

@@ -94,8 +94,8 @@ public struct FindingGuide: Sendable {
     A file defines a key under a prefix that this source has delegated to another.
     Move the file to the other source, or ignore it under `files`.
     null.implicit
-    A name without a value is a null, which deletes what the lower layers define.
-    Remove the line to inherit the values, or write `null` to delete them.
+    A name without a value is a null, which deletes what the lower layers define, or else the live key.
+    Remove the line to inherit the values, or write `null` to delete them. An empty string is `""`.
     path.misspelled
     A warning of `validate`: a file or a directory is no layer, but is named almost like one.
     Rename it, or list it under `layers` or `compose`.

@@ -155,6 +155,12 @@ package struct EditDelivery {
       plan.forecasts.append(forecast)
       unchecked.removeAll { $0 == source.status.scope.only }
     }
+    if plan.edit.allowsPlaintext, !plan.carried.isEmpty {
+      throw OperationError(
+        .refused,
+        "nothing was written: --allow-plaintext would also cover \(shortList(of: plan.carried.map(\.key.text))) of commits that are refused. Fix or revert those first"
+      )
+    }
     var results: [Compilation] = plan.forecasts.map(\.compilation)
     for filter in unchecked {
       results.append(

@@ -50,13 +50,15 @@ final class SecretSync {
   /// - Throws: `ReconcileError.uncompiled` if a service that has a new secret does not answer.
   func secretWrites(of compilation: Compilation, _ marks: MarkPlan) async throws -> SecretWrites {
     let opened = await open(compilation)
-    let needsHead = !store.actual.locked.isEmpty || opened.firstFailure != nil
+    let needsHead =
+      !store.actual.locked.isEmpty || opened.firstFailure != nil
       || !opened.mistakes.isEmpty
     let head = needsHead ? await store.compileLive() : nil
     let before = head?.keySpace ?? .empty
     let passed = Set(head?.deferredChecks.map(\.identity) ?? [])
     let checks =
-      needsHead ? compilation.deferredChecks.filter { $0.isBinding && !passed.contains($0.identity) } : []
+      needsHead
+      ? compilation.deferredChecks.filter { $0.isBinding && !passed.contains($0.identity) } : []
     let needed = Set(checks.flatMap(\.value.secrets).map(\.secret))
     try await assumeLocked(hold: before)
     var writes = SecretWrites(opened: opened)
