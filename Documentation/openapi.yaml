@@ -5,7 +5,8 @@ info:
   summary: A prefix as typed JSON, with long polling.
   description: |
     `configsync relay` and `configsync dev` serve this API at `--listen-http`. Each request acknowledges the previous
-    response, which is how a service takes part in `status`, `wait` and staged rollouts. No response has CORS headers.
+    response, which is how a service takes part in `status`, `wait` and staged rollouts. A response has CORS
+    headers only for an origin that `--cors` lists.
 externalDocs:
   url: reference/protocols.md#http
 servers:
@@ -337,8 +338,8 @@ components:
       content: *error
     Forbidden:
       description: |
-        The user may not read the whole prefix, or its secrets. With `--trust-local`, a TCP request that has an `Origin`,
-        or a `Host` other than loopback, is refused in plain text.
+        The user may not read the whole prefix, or its secrets. A request with an `Origin` or `Host` that isn't allowed
+        is refused in plain text, which names `--cors` or `--host-whitelist`.
       headers: *common
       content:
         application/json:
