@@ -86,6 +86,9 @@ struct MistakeTests {
     Row(
       .keyOrphaned, good: ["base/own.yaml": "timeout: 5", "prod/own.yaml": "timeout: 60"],
       bad: ["base/own.yaml": "deadline: 5"]),
+    Row(
+      .keyOrphaned, good: ["base/own.yaml": "{a: 1, b: 5}", "prod/own.yaml": "b: 60"],
+      bad: ["base/own.yaml": "a: 1", "base/other.yaml": "b: 5"]),
     Row(.secretUnsealed, "url: postgres://shop:hunter2@db/shop\n"),
     Row(.secretUnsealed, settings: raw, bad: ["prod/tls.conf": key]),
     Row(
@@ -259,6 +262,14 @@ struct MistakeTests {
     var files: [String: String] = source.good
     files[file]? += "zip: 01234\n"
     #expect(try await source.push(files) == Set(errors))
+  }
+
+  @Test func aDefaultMayGoWhileItsOverrideStays() async throws {
+    let row = Row(
+      .keyOrphaned, good: ["base/own.yaml": "{a: 1, b: 5}", "prod/own.yaml": "b: 60"],
+      bad: ["base/own.yaml": "a: 1"])
+    let source = try await Source(row)
+    #expect(try await source.push(source.bad) == [])
   }
 
   @Test func aStandingConflictHidesNoSecondOne() async throws {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # tier: integration
 # needs: none
-# validate, plan and set warn about the same changes of layers, and accept the same consent.
+# validate, plan and set report the same changes of layers, and accept the same consent.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"
 
@@ -32,7 +32,8 @@ for code in key.orphaned layer.removed; do
   says 1 "[$code]" configsync plan --base main
 done
 
-git commit --quiet --allow-empty -m 'Confirm the removals' --trailer 'Configsync-Allow-Prune: true'
+echo 'size: 5' >base/queue.yaml
+git commit --quiet --all -m 'Confirm the removals' --trailer 'Configsync-Allow-Prune: true'
 echo 'size: 4' >base/mail.yaml && commit
 check_all 0 'valid: '
 : >"$work/commands.log"

@@ -49,7 +49,7 @@ says 1 'predicting the merge into main' configsync plan
 says 0 'in sync' configsync sync --source acme
 typed() { env -u CI script -qec "'$program' $2" /dev/null <<<"$1"; } # ANSWER ARGUMENTS
 says 1 "$CONFIGSYNC_ENDPOINTS follows the branch 'main'" typed n 'apply --source acme --rev draft'
-says 2 'name both with --source and --rev' apply --source acme
+says 1 'name both with --source and --rev' apply --source acme
 says 1 'add --yes' configsync source remove acme --reason test
 says 2 "'prdo'" env -u CONFIGSYNC_ENDPOINTS "$program" set production/api/pool 3 --push --context prdo
 says 2 "'prdo'" env -u CONFIGSYNC_ENDPOINTS "$program" rollback HEAD --context prdo

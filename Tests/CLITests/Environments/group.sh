@@ -33,12 +33,15 @@ says 1 '' grep '^applied.*staging/api/own' <(configsync status)
 says 0 'staging/api/own' configsync log --all
 same "$(configsync log -o json | jq length)" 2
 
-# Staging's rejection stops an edit of production, and the advice acts on staging.
+# Staging's rejection holds no edit of production, and outlasts it.
 echo 'own: 666' >staging/api.yaml && commit
 configsync reject "$(git rev-parse HEAD)" --context staging --reason Wrong >/dev/null
 git push -q
-says 1 '--source staging --context staging' configsync set production/api/own 2 --push
-says 0 'applied as revision' configsync rollback HEAD --push --wait --source staging --context staging
+rejected=$(git rev-parse HEAD)
+says 0 'applied as revision' configsync set production/api/own 2 --push --wait
+git pull -q
+says 1 refused configsync sync --source staging --context staging
+says 0 'applied as revision' configsync rollback "$rejected" --push --wait --source staging --context staging
 
 # Without staging's cluster, only its own keys are unconfirmed.
 stop staging

@@ -26,8 +26,8 @@ configsync reject "$(git rev-parse HEAD)" --source production --reason wrong >/d
 git push -q
 configsync sync --source staging >/dev/null
 
-warning='live in source production'
-says 1 "$warning" configsync set staging/api/v 3 --push
-same "$(git -C "$work/origin.git" rev-parse main)" "$(git rev-parse HEAD)"
-says 0 "$warning" configsync rollback "$staged" --source staging --push --dry-run
+says 0 '/staging/api/v: 2 → 0' configsync rollback "$staged" --source staging --push --dry-run
+says 0 'applied as revision' configsync set staging/api/v 3 --push --wait
+says 1 'reject --undo' configsync sync --source production
+has /production/api/v 0
 says 2 'requires --to' configsync rollback "$staged" --shared

@@ -15,7 +15,7 @@ same "$(keys consul)" '{"/app/db/password":"x","/app/empty":""}'
 iconv -t UTF-16 export.json >windows.json
 configsync import --from windows.json --prefix /app windows
 same "$(keys windows)" "$(keys consul)"
-jq -n '{"tls/a.pem": "-----BEGIN PRIVATE KEY-----\nx\n", db: "postgres://u:pw@db/x", web: "https://a:1/@b"}
+jq -n '{"tls/a.pem": "-----BEGIN PRIVATE KEY-----\nTm90QVJlYWxLZXk=\n", db: "postgres://u:pw@db/x", web: "https://a:1/@b"}
   | to_entries | map(.value |= @base64)' >values.json
 same "$(configsync import --from values.json values -o json | jq -c .suspected)" '["/db","/tls/a.pem"]'
 test -e values/config/tls.yaml

@@ -21,7 +21,7 @@ git switch -qc topic
 echo 'a: 1' >first.yaml && commit
 echo 'a: 1' >second.yaml && commit
 git switch -q main && git merge -q --no-ff --no-edit topic && apply >/dev/null
-says 1 'undoes a whole revision' emergency topic
+says 1 'To undo all of them, name revision' emergency topic
 
 says 0 "'configsync rollback --to " emergency --to "$good"
 echo 'a: 1' >waiting.yaml && commit

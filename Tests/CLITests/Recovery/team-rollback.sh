@@ -22,11 +22,10 @@ sync
 good=$(revision_of /api/limit)
 says 2 "the source's first" configsync rollback "$good"
 
-# One revision carries a rejected commit, a broken one and its fix.
-sed -i 's/limit: 10/limit: 0/' config/api.yaml && ship
-configsync reject HEAD --reason 'too low' >/dev/null
+# One revision carries two broken commits and their fix.
+sed -i 's/limit: 10/limit: 00/' config/api.yaml && ship
 sed -i 's/east/[west/' config/api.yaml && echo two >src/main.c && ship
-sed -i 's/\[west/west/' config/api.yaml && ship
+sed -i 's/\[west/west/; s/limit: 00/limit: 0/' config/api.yaml && ship
 sync || true
 has /api/limit 0
 bad=$(revision_of /api/limit)
@@ -65,7 +64,7 @@ sed -i 's/limit: 10/limit: 1/' config/api.yaml && ship
 sync
 sed -i 's/east/nowhere/' config/api.yaml && ship
 configsync reject HEAD --reason 'no such region' >/dev/null
-says 1 'add --with-waiting' configsync rollback HEAD~ --push
+says 0 $'/api/limit: 1 → 10\n0 added, 1 changed' configsync rollback HEAD~ --push --dry-run
 
 # In a fork's clone, the rollback goes to the repository that the reconciler follows.
 background reconciler "$program" run --repo "$work/origin.git" --secret-key "$key" --interval 0.2

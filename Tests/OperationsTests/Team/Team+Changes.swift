@@ -159,6 +159,7 @@ extension Team {
     try await SourceOperator(store, clock: clock).reject(
       commit("Doubtful"), of: "default", by: "Ola", reason: "wait")
     try await reconcile()
+    try git.run("revert", "--no-edit", "HEAD")
     try repair()
     try await reconcile()
   }

@@ -20,9 +20,11 @@ struct OrphanedOverrides {
     new = Side(of: after.tree, settings: after.settings, cache: cache)
   }
 
-  /// - Parameter reported: the paths of the layers whose loss has a diagnostic of its own.
+  /// - Parameters:
+  ///   - reported: the paths of the layers whose loss has a diagnostic of its own.
+  ///   - findsMistakes: true to mark those whose default has a successor. Only then does an override lose its effect.
   /// - Complexity: O(*m*) in the bytes of changed layers, unless one of them loses a name.
-  func warnings(besides reported: Set<String>) -> [Diagnostic] {
+  func warnings(besides reported: Set<String>, findsMistakes: Bool = false) -> [Diagnostic] {
     let shrunk: [(name: String, outline: FileOutline)] = new.tree.differences(from: old.tree)
       .compactMap { difference in
         guard !reported.contains(difference.path),
@@ -35,13 +37,33 @@ struct OrphanedOverrides {
     guard !shrunk.isEmpty else { return [] }
     let oldStacks: LayerStacks = old.stacks()
     let newStacks: LayerStacks = new.stacks()
+    let gained: [String: Set<String>] = findsMistakes ? newDefaults(in: newStacks) : [:]
     let found: [Diagnostic] = shrunk.flatMap { name, defaults in
-      oldStacks.files(above: name).flatMap { override in
+      // Its file has a new name, or has moved.
+      let isRewritten: Bool =
+        gained[name] != nil || new.outline(of: name) == nil && !gained.isEmpty
+      return oldStacks.files(above: name).flatMap { override in
         warnings(
-          in: override, over: defaults, named: name, remaining: newStacks.files(below: override))
+          in: override, over: defaults, named: name, remaining: newStacks.files(below: override)
+        ) { orphan in isRewritten || gained.values.contains { $0.contains(orphan) } }
       }
     }
     return Array(found.uniqueByPlace().prefix(CompilerLimits.diagnosticsPerFile))
+  }
+
+  /// Returns the names that the change adds to lower layers, by the name of their file.
+  private func newDefaults(in stacks: LayerStacks) -> [String: Set<String>] {
+    var gained: [String: Set<String>] = [:]
+    for difference in new.tree.differences(from: old.tree) {
+      guard let name: String = new.layerName(ofPath: difference.path),
+        !stacks.files(above: name).isEmpty, let after: FileOutline = new.outline(of: name)
+      else { continue }
+      let index = PathIndex(of: [after, old.outline(of: name) ?? .empty])
+      for node in index.nodes.indices.dropFirst() where index.nodes[node].files == [0] {
+        gained[name, default: []].insert(index.text(of: node))
+      }
+    }
+    return gained
   }
 
   private func losesNames(_ before: FileOutline, in after: FileOutline?) -> Bool {
@@ -49,7 +71,8 @@ struct OrphanedOverrides {
   }
 
   private func warnings(
-    in override: String, over defaults: FileOutline, named name: String, remaining: [String]
+    in override: String, over defaults: FileOutline, named name: String, remaining: [String],
+    isReplaced: (String) -> Bool
   ) -> [Diagnostic] {
     guard let after: FileOutline = new.outline(of: override),
       let before: FileOutline = old.outline(of: override)
@@ -65,11 +88,12 @@ struct OrphanedOverrides {
         open += index.nodes[node].children
         continue
       }
-      found.append(
-        Diagnostic(
-          .keyOrphaned, .warning, at: index.nodes[node].span,
-          "'\(index.text(of: node))' is still set here, but its default was removed from '\(name)'",
-          hint: "rename or remove it here, too; " + Waiver.prune.advice))
+      let orphan: String = index.text(of: node)
+      let warning = Diagnostic(
+        .keyOrphaned, .warning, at: index.nodes[node].span,
+        "'\(orphan)' is still set here, but its default was removed from '\(name)'",
+        hint: "rename or remove it here, too; " + Waiver.prune.advice)
+      found.append(isReplaced(orphan) ? warning.asMistake() : warning)
     }
     return found
   }

@@ -47,6 +47,7 @@ struct AddedMistakes {
     guard !all.isEmpty else { return ([], []) }
     let isAffected: (String) -> Bool = affectedFiles(among: files, &documents)
     func isHarmful(_ mistake: Diagnostic) -> Bool {
+      guard mistake.mistake != nil else { return false }
       // A stricter schema changes no key, so only the owner of the key matters.
       if let key: ConfigPath = mistake.key {
         return only.contains(key) || only.overlaps(prefix: key.inside)
@@ -117,8 +118,8 @@ struct AddedMistakes {
     .filter { !guarded.contains($0.span.file) }
     let orphans: [Diagnostic] = OrphanedOverrides(
       from: (old.tree, old.settings), to: (new.tree, new.settings), cache: cache
-    ).warnings(besides: guarded.union(lost.map(\.span.file)))
-    return (lost + orphans).map { $0.asMistake() }
+    ).warnings(besides: guarded.union(lost.map(\.span.file)), findsMistakes: true)
+    return lost.map { $0.asMistake() } + orphans
   }
 
   /// Returns true if a mistake that leaves one file for another is live already. In another environment, it is new.

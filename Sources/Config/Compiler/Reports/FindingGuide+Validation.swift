@@ -9,7 +9,8 @@ extension FindingGuide {
     Correct the indentation. If both are intended, set both in this file.
     key.orphaned
     A change removes a setting from a lower layer, and a higher one still sets it. After a rename, that \
-    environment gets the default under the new name.
+    environment gets the default under the new name, so it is an error if the change also adds a default to that file, \
+    or moves this one.
     Rename or remove the override. If it should stay, add the trailer `Configsync-Allow-Prune: true`.
     layer.removed
     A file under `layers` was deleted or emptied while another layer has it, or a namespace no longer lists a layer, \
