@@ -14,6 +14,11 @@ package enum AccessNames {
   /// Returns the user that a role locks out; nil for an ordinary role.
   package static func lockedUser(ofRole role: String) -> String? { rest(of: role, after: lock) }
 
+  /// Returns the form in which lockouts compare a user's name: an address is in lower case.
+  package static func folded(_ user: String) -> String {
+    user.utf8.contains(UInt8(ascii: "@")) && group(ofUser: user) == nil ? user.lowercased() : user
+  }
+
   /// Returns the key or prefix that a grant opens without its secrets; nil for an ordinary grant.
   package static func keys(ofSecretless prefix: ExactText) -> ExactText? {
     rest(of: prefix.description, after: secretless).map { ExactText($0) }

@@ -15,6 +15,7 @@ extension ClusterOptions {
     try await changeAccess(offersLockout: isRevocation) { client in
       try await client.narrowCandidates(before: change)
       try await client.apply(ClientAccessChange(change))
+      try await client.repeatOnTypeMarks(change)
     } conflicts: {
       $0.conflicts(with: change)
     }
@@ -57,6 +58,21 @@ extension ClusterOptions {
 }
 
 extension ConfigClient {
+  /// Gives a role the same permission on the type marks as on their keys. Without them, "1.10" would pass for a number.
+  fileprivate func repeatOnTypeMarks(_ change: AccessChange) async throws {
+    switch change {
+    case .grant(let range, let right, let role):
+      guard let marks: KeySpan = range.ofMarks else { return }
+      try await apply(ClientAccessChange(AccessChange.grant(marks, right, to: role)))
+    case .revoke(let range, let role):
+      guard let marks: KeySpan = range.ofMarks,
+        try await permissions(of: role).contains(where: { KeySpan($0) == marks })
+      else { return }
+      try await apply(ClientAccessChange(AccessChange.revoke(marks, from: role)))
+    default: return
+    }
+  }
+
   /// Keeps a role's permission on candidates within its permission on the live keys, which `change`
   /// revokes or narrows. Members do so for every client, but etcd doesn't.
   fileprivate func narrowCandidates(before change: AccessChange) async throws {

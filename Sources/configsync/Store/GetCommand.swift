@@ -91,7 +91,7 @@ struct GetCommand: AsyncParsableCommand {
     let result: ClientRangeResult = try await client.range(
       prefix ? .prefix(bytes) : .key(bytes), at: revision, limit: mayHide ? 0 : limit,
       serializable ? .serializable : .linearizable,
-      secrets: keysOnly ? .hidden : prefix || output == .yaml ? .marked : .opened
+      secrets: keysOnly ? .hidden : prefix || [.yaml, .env].contains(output) ? .marked : .opened
     )
     if let at, case .time(let time) = HistoryPoint(at) {
       try await warnOfManualWrites(around: time, since: result, in: client)
@@ -119,7 +119,10 @@ struct GetCommand: AsyncParsableCommand {
           let kind: ConfigKeys.Kind = ValueTree.stored(item.entry(marks)).kind
           return (String(decoding: item.key, as: UTF8.self), item.value, kind.rawValue)
         })
-    case .env: print(try FileFormat.env.text(of: keys(items, marks)), terminator: "")
+    case .env:
+      let variables: ConfigKeys = keys(items, marks)
+      try variables.checkIsUnmasked()
+      print(try FileFormat.env.text(of: variables), terminator: "")
     case .yaml where items.isEmpty && !prefix: break
     case .yaml: print(try FileFormat.yaml.text(of: keys(items, marks)), terminator: "")
     }

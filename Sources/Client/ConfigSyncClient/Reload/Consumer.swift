@@ -37,7 +37,11 @@ package final class Consumer: Sendable {
     trial = NIOLockedValueBox(TrialState(profile: settings.canaryProfile))
     let prefix = ConfigKeys.folder(settings.prefix)
     let instance = oneLine(settings.instance ?? "", bytes: ConsumerLimits.reasonBytes)
-    (self.settings, self.use) = (settings, use)
+    self.settings = settings
+    self.use = { keys, origin in
+      try keys.checkIsUnmasked()
+      try await use(keys, origin)
+    }
     monitor = ConsumerMonitor(prefix: prefix, logger: settings.logger, alert: alert)
     publisher = settings.instance == nil || settings.noRecord ? nil : RecordPublisher(settings)
     cache = settings.cache.map(CacheFile.init)

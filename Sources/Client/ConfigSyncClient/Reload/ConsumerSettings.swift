@@ -167,6 +167,8 @@ extension CanaryProfile {
 
 /// The limits of a consumer.
 enum ConsumerLimits {
+  /// The time after which keys with a masked secret are read again.
+  static let maskedRetry: Duration = .seconds(10)
   /// Segments of a key, and levels of JSON in a value. A deeper key is rejected, and a deeper value is a text.
   static let depth = TypeMark.depthLimit
   /// Revisions that wait for a slow validation. The oldest is dropped: each has all keys.

@@ -93,9 +93,10 @@ struct PrefixFollower: KeySource {
   ) async throws {
     let ranges: [ClientRange] =
       loaded.valueRanges + loaded.markRanges + (loaded.staged?.ranges ?? [])
+    let isMasked: Bool = loaded.keys.maskedKey != nil
     let isOneFolder: Bool =
       loaded.valueRanges == [.prefix(Array(loaded.keys.prefix.utf8))]
-      && loaded.staged?.isSelected != true
+      && loaded.staged?.isSelected != true && !isMasked
     let current: NIOLockedValueBox<ConfigKeys> = NIOLockedValueBox(loaded.keys)
     // The records are below the prefix `/`.
     let isIrrelevant: @Sendable (ClientBatch) -> Bool = { batch in
@@ -118,6 +119,8 @@ struct PrefixFollower: KeySource {
       if loaded.staged == nil, settings.canaryProfile != nil {
         group.addTask { await reader.waitForCandidateAccess() }
       }
+      // No event announces a new role.
+      if isMasked { group.addTask { try await Task.sleep(for: ConsumerLimits.maskedRetry) } }
       defer { group.cancelAll() }
       try await group.next()
     }

@@ -133,6 +133,7 @@ actor OutputInstaller {
   /// - Returns: true if the service has to reload.
   private func replace(with set: OutputSet, hasSecrets: Bool) async throws -> Bool {
     try await lock(set.targets)
+    try await protectSecrets(of: set)
     if let installed { known = try await observedPermissions(of: installed) }
     let isFirst: Bool = installed == nil
     let isStale: [Bool] = try await onFileThread { set.targets.map { !$0.isCurrent } }
@@ -164,6 +165,32 @@ actor OutputInstaller {
     owesReload = hasChanges || isPending || wantsReload
     known = try await observedPermissions(of: set)
     return owesReload
+  }
+
+  /// Keeps a first secret from other users and from Git. A start fails instead, since someone can then choose a mode.
+  private func protectSecrets(of set: OutputSet) async throws {
+    let earlier: Set<FilePath>? = installed.map { Set($0.outputs.flatMap(\.secrets.paths)) }
+    for output in set.outputs where !output.secrets.paths.isSubset(of: earlier ?? []) {
+      try await onFileThread { [logger] in
+        for path in output.secrets.exposed(in: output.target, after: earlier) {
+          guard earlier != nil else {
+            throw FileProblem(
+              "everyone can read '\(path)', which would get a secret: restrict it with chmod, or choose a mode with --mode"
+            )
+          }
+          try SecretFiles.hideFromOthers(path)
+          logger?.warning(
+            "an output gets a secret, so other users may no longer read it",
+            metadata: ["path": "\(path)", "fix": "if they need it, set --mode"])
+        }
+        do {
+          try GitIgnore.ignore(file: output.target.path.description)
+        } catch {
+          logger?.warning(
+            "Git may not ignore an output with a secret", metadata: ["reason": "\(error)"])
+        }
+      }
+    }
   }
 
   private func check(_ set: OutputSet, at paths: [String], hasSecrets: Bool) async throws {

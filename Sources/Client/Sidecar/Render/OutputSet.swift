@@ -28,6 +28,7 @@ struct OutputSet: Sendable {
     /// The path as the user wrote it.
     var path: String
     var target: any OutputTarget
+    var secrets: SecretFiles = SecretFiles()
 
     /// True if the target is current, and a symbolic link in `path` still leads to it.
     var isCurrent: Bool { FilePath(path).resolved() == target.path && target.isCurrent }

@@ -61,9 +61,10 @@ package struct RenderJob: Sendable {
   func outputSet(for keys: ConfigKeys) throws -> OutputSet {
     let rendered: [OutputSet.Output] = try outputs.enumerated().map { index, output in
       do {
+        let target: any OutputTarget = try output.target(for: keys)
         return OutputSet.Output(
-          name: output.name ?? String(index + 1), path: output.path,
-          target: try output.target(for: keys))
+          name: output.name ?? String(index + 1), path: output.path, target: target,
+          secrets: try SecretFiles(of: output, rendered: target, from: keys))
       } catch var rejection as ConfigRejection where outputs.count > 1 {
         rejection.problem += " (in \(output.path))"
         throw rejection

@@ -2,12 +2,12 @@ import ConfigModel
 
 /// Warnings about roles that are valid and give access to nothing.
 enum AccessReview {
-  /// Returns a warning for each prefix that is a folder of keys, and lacks the slash that says so.
+  /// Returns a warning for each prefix that has no keys, or lacks the slash that would make it one.
   ///
   /// - Complexity: O(*m* log *n*) for *m* prefixes.
   static func warnings(_ settings: Settings, _ keySpace: KeySpace) -> [Diagnostic] {
     settings.accessPlaces.prefixes.sorted { $0.key < $1.key }.compactMap { prefix, place in
-      guard !prefix.isFolder else { return nil }
+      guard !prefix.isFolder else { return warning(ofEmpty: prefix, at: place, settings, keySpace) }
       var text = prefix.description
       while let last = text.last, last == "*" || last.isWhitespace { text.removeLast() }
       let path = ConfigPath(key: text).folder
@@ -18,6 +18,23 @@ enum AccessReview {
         .configUnused, .warning, at: place, "'\(prefix)' is not a key, but there are keys under it",
         hint: "to grant a prefix, add a trailing slash: '\(path)/'")
     }
+  }
+
+  /// Returns nil if a prefix has keys, or may get them from elsewhere.
+  private static func warning(
+    ofEmpty prefix: ExactText, at place: SourceSpan, _ settings: Settings, _ keySpace: KeySpace
+  ) -> Diagnostic? {
+    let path: ConfigPath = ConfigPath(key: prefix.description).folder
+    guard settings.only.isAll, !path.isReserved, path != settings.prefix,
+      keySpace.items.first(from: path.appending(escaped: ""))?.key.isInside(path) != true,
+      !settings.delegated.covers(path),
+      settings.access?.roles.values.joined().contains(where: {
+        $0.access != .read && ConfigPath(key: $0.prefix.description).folder.overlaps(path)
+      }) != true
+    else { return nil }
+    return Diagnostic(
+      .configUnused, .warning, at: place, "there is no key under '\(prefix)'",
+      hint: "write the prefix in full, as 'configsync build' shows the keys")
   }
 
   /// Returns a warning if a file has the name and the version of a settings file and does not lie at the

@@ -8,7 +8,7 @@ extension KeySpan {
     mirrored { bound, key in Array(bound.dropLast(key.count)) + CandidateKeys.change(ofKey: key) }
   }
 
-  fileprivate var ofMarks: KeySpan? { isMirror ? nil : mirrored { TypeMark.key(for: $1) } }
+  package var ofMarks: KeySpan? { isMirror ? nil : mirrored { TypeMark.key(for: $1) } }
 
   var isMirror: Bool {
     let key: [UInt8] = KeySpan.unmasked(start)
