@@ -352,6 +352,7 @@ targets += [
       "BugReport", "Importer", "Console", "MemberConsole", "Server", "Sidecar", "Records",
       "StoreModel",
       "Bootstrap", "ChartJobs", "KubernetesSink", "Relay", "ServerSettings", "GRPCServer", nioHTTP1,
+      "HostNetwork",
       argumentParser,
       lifecycle, logging, signals,
     ],

@@ -13,6 +13,8 @@ struct UserExposure: Sendable {
   /// False if the user may have more roles through the groups of a token.
   private let hasOnlyOwnRoles: Bool
   private let isRoot: Bool
+  /// See `Lockout.doubt`. The ledger knows the name of a certificate.
+  let doubt: String?
   /// The roles that an access.yaml gives the user.
   let bindings: [ManagedRoles.Conflict]
 
@@ -20,6 +22,7 @@ struct UserExposure: Sendable {
   init(of lockout: Lockout, isCertified: Bool, in client: ConfigClient) async throws {
     let roles: [String] = try await client.roles(of: lockout.user) + lockout.takenRoles
     isRoot = roles.contains("root")
+    doubt = isCertified ? nil : lockout.doubt
     hasOnlyOwnRoles = isCertified || !lockout.user.contains(":")
     var spans: [KeySpan] = isRoot ? [KeySpan(from: [], to: nil)] : []
     for role in roles where !isRoot {

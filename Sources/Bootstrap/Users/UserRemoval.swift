@@ -12,6 +12,8 @@ package struct UserRemoval: Sendable {
   private let name: String
   private let addresses: [String]
   private let clone: String
+  /// Returns the other contexts in the group of the cluster with some endpoints.
+  package var otherContexts: @Sendable (_ endpoints: [String]) -> [String] = { _ in [] }
 
   /// - Parameters:
   ///   - name: the name of a certificate, or any user's full name.
@@ -39,14 +41,16 @@ package struct UserRemoval: Sendable {
       steps.append("Ship the revocation list: " + state.running("install", in: root))
     }
     if case .success(let found) = exposure {
-      found.summary.forEach(terminal.say)
+      if found.doubt == nil { found.summary.forEach(terminal.say) }
       steps += found.steps
       steps += UserMentions(of: user, addresses: addresses, in: clone).steps(
         bindings: found.bindings)
     }
+    Lockout.note(onOtherClusters: otherContexts(state.serviceEndpoints)).map(terminal.warn)
     if !steps.isEmpty {
       terminal.say("\nNext:" + steps.map { "\n  " + TerminalText.line($0) }.joined())
     }
+    if let doubt: String = try? exposure.get().doubt { throw OperationError(.unknown, doubt) }
     guard case .failure(let error) = exposure else { return }
     let cause: String =
       if case LockoutRefusal.authenticationDisabled = error {

@@ -6,6 +6,8 @@ public enum ReservedKeys {
   public static let sources = prefix + "sources/"
   /// Folder of the records of removed sources.
   public static let removals = prefix + "removed/"
+  /// The folder with an empty key for each name that has signed in without being a user. Members write it.
+  package static let signIns: String = prefix + "sign-ins/"
   public static func source(_ name: String) -> String { sources + name + "/" }
   public static func head(of name: String) -> String { source(name) + "head" }
   public static func lease(of name: String) -> String { source(name) + "lease" }

@@ -1,6 +1,6 @@
 package import Daemon
 import Foundation
-import GRPCServer
+package import GRPCServer
 package import Identity
 package import OpenID
 
@@ -22,6 +22,8 @@ package struct ConsoleSettings: Sendable {
   package var sources = DaemonFile()
   /// The folder for the console's clones.
   package var folder = ""
+  /// The policy of the member in the same process; nil if there is none.
+  package var memberPages: PagePolicy?
 
   package init(listening url: String, reachedAt outside: String?) throws {
     guard let match = url.wholeMatch(of: #/(https?)://([^/]+)/?/#),
@@ -41,7 +43,17 @@ package struct ConsoleSettings: Sendable {
   /// True if browsers use TLS.
   var isSecure: Bool { publicURL.map { $0.scheme == "https" } ?? listen.isSecure }
 
-  var isLocal: Bool { ["localhost", "127.0.0.1", "::1"].contains(listen.host) }
+  var isLocal: Bool { listen.isLoopback }
+
+  /// A browser sends the session's cookie by itself, so no other origin is ever listed.
+  var pages: PagePolicy {
+    var policy: PagePolicy = memberPages ?? PagePolicy(origins: [], hosts: [])
+    policy.origins = []
+    policy.ownOrigin = publicURL?.absoluteString
+    policy.hosts += [publicURL?.absoluteString].compactMap(\.self)
+    policy.flags = (memberPages == nil ? "--console-url" : "--console-url or --host-whitelist", nil)
+    return policy
+  }
 
   /// True if it listens on loopback, and no proxy was declared.
   var isReachedLocally: Bool { isLocal && publicURL == nil }

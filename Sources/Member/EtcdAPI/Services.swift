@@ -58,7 +58,8 @@ package func etcdServices(
     case .simple: SimpleTokens(member: member)
     case .jwt(let setting): try await JWTTokens(setting)
     }
-  let tokens = IssuerTokens(issuers: options.issuers, others: own, member: member)
+  let tokens = IssuerTokens(
+    issuers: options.issuers, others: own, member: member, signIns: SignInRecord(of: member))
   let keeper =
     try options.keeper ?? KeyringKeeper(readSettings: { .init() }, stored: { member.store.keyring })
   let base = ServiceBase(member: member, options: options, tokens: tokens, keeper: keeper)
@@ -276,7 +277,9 @@ final class ServiceBase: Sendable {
         if member.needsFirstSync { try await awaitFirstSync() }
         try session.checkAdmitted()
         try await take(0, call, session)
-        try await whileLed(call) { try await body(requests, writer, session) }
+        try await session.untilTokenExpires {
+          try await self.whileLed(call) { try await body(requests, writer, session) }
+        }
         // If the member was fenced meanwhile, `body` has ended for that reason, which the client
         // must learn.
         try checkSound()

@@ -57,7 +57,15 @@ final class Session: Sendable {
     throw status
   }
 
-  /// Returns a session for a stream, which keeps its caller even if the token expires. The rights
+  /// Runs a stream for as long as a new request with the same issuer's token would be served.
+  func untilTokenExpires(_ stream: @escaping @Sendable () async throws -> Void) async throws {
+    guard member.store.isAuthEnabled, let token, token.utf8.contains(UInt8(ascii: ".")),
+      await base.tokens.isOfIssuer(token), let deadline = await TokenDeadline(of: token)
+    else { return try await stream() }
+    try await deadline.limit(stream)
+  }
+
+  /// Returns a session for a stream, which keeps its caller even if a password's token expires. The rights
   /// are still checked each time: they end if the user is deleted or the password changes.
   func pinned() async -> Session {
     guard let caller = try? await caller(), caller != .nobody else { return self }

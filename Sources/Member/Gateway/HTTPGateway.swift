@@ -34,7 +34,7 @@ package struct HTTPGateway: Sendable {
   package func answer(_ request: HTTPRequest, _ writer: HTTPResponseWriter) async {
     do {
       if request.method == .OPTIONS {
-        try await writer.respond(.ok, HTTPGateway.openToPages, [])
+        try await writer.respond(.ok, [:], [])
       } else if let path = HTTPGateway.gatewayPath(request.path) {
         try await transcode(path, request, writer)
       } else {
@@ -49,7 +49,7 @@ package struct HTTPGateway: Sendable {
   package func answerProbes(_ request: HTTPRequest, _ writer: HTTPResponseWriter) async {
     // After an error the response is incomplete, and the server closes the connection.
     if request.method == .OPTIONS {
-      try? await writer.respond(.ok, HTTPGateway.openToPages, [])
+      try? await writer.respond(.ok, [:], [])
     } else {
       try? await answerPlain(request, writer)
     }
@@ -64,21 +64,9 @@ package struct HTTPGateway: Sendable {
 
   // MARK: - The JSON gateway
 
-  /// The header fields that let web pages of any origin send requests. If authentication is
-  /// enabled, access still takes a token, which a browser never sends by itself.
-  static let openToPages: HTTPHeaders = [
-    "access-control-allow-origin": "*",
-    "access-control-allow-methods": "POST, GET, OPTIONS, PUT, DELETE",
-    "access-control-allow-headers": "accept, content-type, authorization",
-  ]
-
   private static let jsonHeaders: HTTPHeaders = typed("application/json")
 
-  static func typed(_ contentType: String) -> HTTPHeaders {
-    var headers = openToPages
-    headers.add(name: "content-type", value: contentType)
-    return headers
-  }
+  static func typed(_ contentType: String) -> HTTPHeaders { ["content-type": contentType] }
 
   private func transcode(
     _ path: String, _ request: HTTPRequest, _ writer: HTTPResponseWriter

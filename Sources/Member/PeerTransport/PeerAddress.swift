@@ -1,4 +1,5 @@
 import Foundation
+import HostNetwork
 import Identity
 import NIOCore
 import NIOPosix
@@ -29,9 +30,7 @@ package struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
   }
 
   /// True if only this machine reaches the address.
-  package var isLoopback: Bool {
-    host == "localhost" || host == "::1" || host.hasPrefix("127.")
-  }
+  package var isLoopback: Bool { Loopback.contains(host) }
 
   static let userTimeout = NIOBSDSocket.Option(rawValue: TCP_USER_TIMEOUT)
 

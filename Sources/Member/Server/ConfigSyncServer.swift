@@ -59,6 +59,7 @@ package struct ConfigSyncServer: Sendable {
   package func run(beside: @escaping @Sendable (RunningMember) async -> Void = { _ in })
     async throws
   {
+    try options.checkExposure()
     try options.checkIsNotOfEtcd()
     try options.checkDataDirectoryAccess()
     try ForcedCluster(options: options, logger: logger).prepare()
@@ -345,7 +346,7 @@ package struct ConfigSyncServer: Sendable {
       let descriptors = DescriptorLimit.forClients(of: DescriptorLimit.raise())
       limits.connections = max(1, min(connections, descriptors))
       return try await GRPCListener(
-        services: services, http: http, webSocket: webSocket,
+        services: services, http: http, webSocket: webSocket, pages: options.pages,
         addresses: addresses.map { ListenAddress($0.host, $0.port, isSecure: $0.isSecure) },
         sockets: sockets, identity: identity, threads: threads, limits: limits,
         servesHTTPOverHTTP2: true)

@@ -2,6 +2,7 @@ import Cluster
 import Crypto
 package import Encryption
 import EtcdAPI
+package import GRPCServer
 package import Identity
 package import OpenID
 import PeerTransport
@@ -71,6 +72,11 @@ package struct ServerOptions: Sendable {
   package var usesCommonNames = false
   /// The only user who is admitted while authentication is disabled; empty for everyone.
   package var initialAdmin: String = ""
+  /// True if listeners beyond loopback may do without TLS and `initialAdmin`.
+  package var isInsecure: Bool = false
+  /// True if the console uses `clientTLS`.
+  package var hasSecureConsole: Bool = false
+  package var pages: PagePolicy = PagePolicy(origins: [], hosts: [])
 
   /// The file of the audit log; empty for `audit.jsonl` in the data directory, `none` for no log.
   package var auditLog = ""

@@ -54,7 +54,7 @@ enum EtcdFlag {
     "heartbeat-interval", "election-timeout", "log-level", "log-format", "cert-file", "key-file",
     "trusted-ca-file", "client-crl-file", "client-cert-allowed-hostname", "peer-cert-file",
     "peer-key-file", "peer-trusted-ca-file", "peer-crl-file", "peer-cert-allowed-cn",
-    "peer-cert-allowed-hostname", "cipher-suites", "tls-min-version",
+    "peer-cert-allowed-hostname", "cipher-suites", "tls-min-version", "cors", "host-whitelist",
   ]
 
   private static let booleansWithoutEffect = [
@@ -108,8 +108,6 @@ enum EtcdFlag {
     ("discovery-endpoints", [""], "list the members in --initial-cluster"),
     ("discovery-token", [""], "list the members in --initial-cluster"),
     ("proxy", ["off"], "the server always runs as a member"),
-    ("cors", ["", "*"], "requests from all origins are allowed"),
-    ("host-whitelist", ["", "*"], "requests for any host name are accepted"),
     ("max-learners", ["1"], "a cluster can have at most one learner"),
   ]
 }

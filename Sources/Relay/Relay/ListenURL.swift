@@ -27,11 +27,5 @@ enum ListenURL: Sendable {
   var socket: String? { if case .socket(let path) = self { path } else { nil } }
 
   /// True if only processes on this host can connect.
-  var isLocal: Bool { address.map { ListenURL.isLoopback(host: $0.host) } ?? true }
-
-  static func isLoopback(host: String) -> Bool {
-    let parts: [Substring] = host.split(separator: ".", omittingEmptySubsequences: false)
-    return ["localhost", "::1", "[::1]"].contains(host.lowercased())
-      || parts.count == 4 && parts[0] == "127" && parts.allSatisfy { UInt8($0) != nil }
-  }
+  var isLocal: Bool { address?.isLoopback ?? true }
 }

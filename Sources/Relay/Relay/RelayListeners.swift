@@ -4,7 +4,6 @@ import GRPCServer
 import Gateway
 import HostSystem
 import Identity
-import NIOHTTP1
 import Synchronization
 
 /// The listeners of a relay: for the etcd API, for `/config/v1` and Consul's API, and for health and metrics.
@@ -34,7 +33,19 @@ final class RelayListeners: Sendable {
       !isSecure || !settings.listenerTLS.certificateFile.isEmpty
     else {
       throw RelayError(
-        "an https listen URL needs --cert-file and --key-file, and those need such a URL")
+        "an https listen URL needs --cert-file and --key-file, and those and --trusted-ca-file need such a URL"
+      )
+    }
+    if !settings.isInsecure,
+      let exposed: ListenAddress = (clients + http).compactMap(\.address).first(where: {
+        !$0.isLoopback && (!$0.isSecure || settings.listenerTLS.authorityFile.isEmpty)
+      })
+    {
+      throw RelayError(
+        "other hosts can reach \(exposed.host):\(exposed.port), so the relay needs "
+          + (exposed.isSecure ? "" : "an https URL there, with --cert-file, --key-file and ")
+          + "--trusted-ca-file. To run without that, add --insecure or set CONFIGSYNC_INSECURE=true"
+      )
     }
     var tls: TLSSettings = settings.listenerTLS
     tls.applicationProtocols = ["h2", "http/1.1"]
@@ -98,17 +109,10 @@ final class RelayListeners: Sendable {
     var limits: GRPCLimits = GRPCLimits()
     limits.connections = limit
     limits.stallSeconds = RelayLimits.stallSeconds
-    let refusesBrowsers: Bool = settings.trustsLocalCallers && !isPublic
-    let guarded: HTTPHandler = { request, writer in
-      guard refusesBrowsers, RelayListeners.mayComeFromPage(request) else {
-        return await handler(request, writer)
-      }
-      let text: String = "with --trust-local, a request needs a loopback Host and no Origin\n"
-      try? await writer.respond(.forbidden, ["content-type": "text/plain"], Array(text.utf8))
-    }
     do {
       let listener: GRPCListener = try await GRPCListener(
-        services: services, http: guarded, addresses: urls.compactMap(\.address),
+        services: services, http: handler, pages: settings.pages,
+        addresses: urls.compactMap(\.address),
         sockets: urls.compactMap(\.socket), identity: identity,
         threads: isPublic ? 1 : RelayLimits.threads,
         limits: limits, servesHTTPOverHTTP2: true
@@ -122,14 +126,5 @@ final class RelayListeners: Sendable {
       throw RelayError(
         "can't listen on \(places.joined(separator: ", ")): \(ListenProblem.text(of: error))")
     }
-  }
-
-  /// Returns true for a request that a web page may have caused, directly or by DNS rebinding.
-  private static func mayComeFromPage(_ request: HTTPRequest) -> Bool {
-    guard request.connection?.address != nil else { return false }
-    let host: String = request.headers.first(name: "host") ?? "localhost"
-    let name: Substring =
-      host.hasPrefix("[") ? host.dropFirst().prefix { $0 != "]" } : host.prefix { $0 != ":" }
-    return request.headers.contains(name: "origin") || !ListenURL.isLoopback(host: String(name))
   }
 }

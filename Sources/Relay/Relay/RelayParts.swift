@@ -63,9 +63,13 @@ final class RelayParts: Sendable {
     _ body:
       @escaping @Sendable (GRPCCall, AsyncStream<[UInt8]>, GRPCResponseWriter) async throws -> Void
   ) -> GRPCMethod {
-    .streaming { call, requests, writer in
+    .streaming { [authority] call, requests, writer in
       do {
-        try await body(call, requests, writer)
+        if let deadline: TokenDeadline = await authority.deadline(of: Credential(of: call)) {
+          try await deadline.limit { try await body(call, requests, writer) }
+        } else {
+          try await body(call, requests, writer)
+        }
         return .ok
       } catch {
         return GRPCStatus(error)

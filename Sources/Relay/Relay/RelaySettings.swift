@@ -1,4 +1,5 @@
 package import ConfigSyncClient
+package import GRPCServer
 package import Identity
 
 /// The settings of `configsync relay`.
@@ -27,6 +28,9 @@ package struct RelaySettings: Sendable {
   /// The URLs that serve only health and metrics.
   package var metricsURLs: [String] = []
   package var listenerTLS: TLSSettings = TLSSettings()
+  /// True if listeners beyond loopback may do without TLS and client certificates.
+  package var isInsecure: Bool = false
+  package var pages: PagePolicy = PagePolicy(origins: [], hosts: [])
 
   /// True if all callers act as the relay's user.
   package var trustsLocalCallers: Bool = false

@@ -14,6 +14,8 @@ package struct ListenAddress: Sendable {
   package init(_ host: String, _ port: Int, isSecure: Bool = false) {
     (self.host, self.port, self.isSecure) = (host, port, isSecure)
   }
+
+  package var isLoopback: Bool { Loopback.contains(host) }
 }
 
 /// A server for gRPC over HTTP/2, and for HTTP/1.1 on the same ports, in clear text or with TLS.
@@ -29,13 +31,15 @@ package final class GRPCListener: Sendable {
   /// Binds all `addresses`, and a Unix socket at each path of `sockets`.
   ///
   /// - Parameters:
+  ///   - pages: by default, no web page of another origin gets an answer.
   ///   - identity: the server's certificate, for addresses with TLS.
   ///   - servesHTTPOverHTTP2: true if `http` also gets the HTTP/2 requests that are not gRPC calls.
   ///   - refused: is called for each connection above the limit.
   /// - Throws: the operating system's error if one of them can't be bound; then none is.
   package init(
     services: GRPCServices, http: HTTPHandler? = nil, webSocket: WebSocketService? = nil,
-    addresses: [ListenAddress], sockets: [String] = [], identity: TLSIdentity? = nil,
+    pages: PagePolicy = PagePolicy(), addresses: [ListenAddress], sockets: [String] = [],
+    identity: TLSIdentity? = nil,
     threads: Int, limits: GRPCLimits = GRPCLimits(), servesHTTPOverHTTP2: Bool = false,
     refused: @escaping @Sendable () -> Void = {}
   ) async throws {
@@ -45,8 +49,11 @@ package final class GRPCListener: Sendable {
     let budget = RequestBudget(limit: limits.requestBytes)
     (self.group, self.executors) = (group, executors)
     (connections, drainSeconds) = (open, limits.drainSeconds)
-    func bootstrap(isSecure: Bool) -> ServerBootstrap {
-      ServerBootstrap(group: group)
+    let pageGuard = PageGuard(pages)
+    func bootstrap(at address: ListenAddress?) -> ServerBootstrap {
+      let http: HTTPHandler? = http.map { pageGuard.guarding($0, at: address) }
+      let webSocket: WebSocketService? = webSocket.map { pageGuard.guarding($0, at: address) }
+      return ServerBootstrap(group: group)
         .serverChannelOption(.backlog, value: 1024)
         .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
         .childChannelInitializer { channel in
@@ -58,7 +65,7 @@ package final class GRPCListener: Sendable {
               refused()
               throw TooManyConnections()
             }
-            if isSecure { try Self.secure(channel, as: identity) }
+            if address?.isSecure == true { try Self.secure(channel, as: identity) }
             try StallTimeout.add(to: channel, seconds: limits.stallSeconds)
             try channel.pipeline.syncOperations.addHandler(
               ProtocolChoice(
@@ -72,14 +79,12 @@ package final class GRPCListener: Sendable {
     do {
       let listening = try await ListeningSockets(
         binding: addresses.map { address in
-          ListenRequest(host: address.host, port: address.port) {
-            bootstrap(isSecure: address.isSecure)
-          }
+          ListenRequest(host: address.host, port: address.port) { bootstrap(at: address) }
         })
       (bound, ports) = (listening.channels, listening.ports)
       for path in sockets {
         // A socket file that an earlier process left behind would make this bind fail.
-        let binding: EventLoopFuture<any Channel> = bootstrap(isSecure: false)
+        let binding: EventLoopFuture<any Channel> = bootstrap(at: nil)
           .bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true)
         bound.append(try await binding.get())
       }

@@ -108,3 +108,11 @@ package struct GRPCLimits: Hashable, Sendable {
 
   package init() {}
 }
+
+extension GRPCStatus {
+  package func with(detail: String) -> GRPCStatus {
+    var status: GRPCStatus = self
+    status.detail = detail
+    return status
+  }
+}

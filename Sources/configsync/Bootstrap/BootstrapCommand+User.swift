@@ -60,8 +60,9 @@ extension BootstrapCommand.User {
 
     func run() async throws {
       do {
-        try await UserRemoval(name: name, addresses: email, clone: clone).run(
-          in: directory.root(), terminal: .standard)
+        var removal = UserRemoval(name: name, addresses: email, clone: clone)
+        removal.otherContexts = ClusterOptions.otherContexts(besides:)
+        try await removal.run(in: directory.root(), terminal: .standard)
       } catch {
         throw CommandFailure(error, user: nil)
       }

@@ -8,7 +8,8 @@ extension AuthUserCommand {
       discussion: """
         The user's password, tokens and certificates stop working, and their watches and console \
         sessions are closed. This also works for an OIDC user who only has roles through a group. \
-        The lockout lasts until you run 'auth user unlock'. You can't lock out yourself or 'root'.
+        The lockout lasts until you run 'auth user unlock'. You can't lock out yourself or 'root'. \
+        An email address matches in any letter case. Exits with 2 if the cluster does not know the name.
 
         With etcd as the store, the user's roles are removed instead, and open watches continue.
 
@@ -34,7 +35,11 @@ extension AuthUserCommand {
       for warning in lockout.warnings {
         printError("configsync: warning: " + printableLine(warning))
       }
-      try form.show(lockout) { print("locked out \(printableLine(name))") }
+      if let note: String = Lockout.note(onOtherClusters: cluster.connection.otherContexts) {
+        printError("configsync: warning: " + printableLine(note))
+      }
+      try form.show(lockout) { if lockout.isKnown { print("locked out \(printableLine(name))") } }
+      if let doubt: String = lockout.doubt { throw CommandFailure(.unknown, printableLine(doubt)) }
     }
   }
 

@@ -1,5 +1,7 @@
 import ArgumentParser
 import ConfigSyncClient
+import Foundation
+import HostNetwork
 
 struct MemberCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -9,7 +11,7 @@ struct MemberCommand: AsyncParsableCommand {
       member is permanently lost, remove it before you add its replacement.
 
       Example (add a fourth member):
-        configsync member add d --peer-urls http://10.0.0.4:2380
+        configsync member add d --peer-urls https://10.0.0.4:2380
         configsync server --name d --initial-cluster-state existing ...
       """,
     subcommands: [
@@ -41,7 +43,7 @@ struct MemberCommand: AsyncParsableCommand {
         quorum.
 
         Example:
-          configsync member add d --peer-urls http://10.0.0.4:2380 --learner
+          configsync member add d --peer-urls https://10.0.0.4:2380 --learner
         """)
     @Argument(help: "The new member's --name.") var name: String
     @Option(help: "The member's peer URLs, comma-separated.") var peerUrls: String
@@ -149,7 +151,7 @@ extension MemberCommand {
         'member list'.
 
         Example:
-          configsync member add d --peer-urls http://10.0.0.4:2380 --learner
+          configsync member add d --peer-urls https://10.0.0.4:2380 --learner
           configsync member replace c d
         """)
     @Argument(help: "The ID or name of the member to remove.") var old: String
@@ -203,6 +205,14 @@ struct MoveLeaderCommand: AsyncParsableCommand {
   }
 }
 
+/// Returns the advice that follows the flags of a member; nil if it is on loopback.
+func noteOnExposure(ofPeerURL url: String) -> String? {
+  guard !Loopback.contains(URL(string: url)?.host ?? "") else { return nil }
+  return url.hasPrefix("https://")
+    ? "It also needs the flags for TLS, and --initial-admin."
+    : "Without TLS, it also needs --insecure."
+}
+
 /// Prints the flags with which a member that was just added joins the cluster.
 func printJoiningFlags(name: String, added: ClientMember, members: [ClientMember]) {
   // A member that was added but never started has no name yet, and can't answer the new member.
@@ -212,6 +222,7 @@ func printJoiningFlags(name: String, added: ClientMember, members: [ClientMember
   print("  configsync server --name \(name) --initial-cluster-state existing \\")
   print("    --initial-advertise-peer-urls \(added.peerURLs.joined(separator: ",")) \\")
   print("    --initial-cluster \((others + own).joined(separator: ",")) ...")
+  added.peerURLs.first.flatMap(noteOnExposure).map { print($0) }
 }
 
 private struct ShownMember: Encodable {

@@ -60,8 +60,13 @@ struct ServerCommand: AsyncParsableCommand {
       """)
   var bootstrapRequires: String = environment("BOOTSTRAP_REQUIRES", "quorum")
 
-  @Option(help: "While authentication is disabled, admit only the client certificate of this user.")
+  @Option(
+    help:
+      "While authentication is disabled, admit only the client certificate of this user. Required, with TLS, to listen beyond loopback."
+  )
   var initialAdmin: String = environment("INITIAL_ADMIN", "")
+
+  @OptionGroup var insecure: InsecureFlag
 
   @Flag(
     help: """
@@ -154,6 +159,7 @@ struct ServerCommand: AsyncParsableCommand {
   @OptionGroup(title: "Per-user limits on this member") var limits: UserLimitOptions
   @OptionGroup(title: "Single sign-on (OpenID Connect)") var issuer: IssuerOptions
   @OptionGroup(title: "TLS") var tls: ServerTLSOptions
+  @OptionGroup(title: "Web pages") var pages: PageOptions
   @OptionGroup(title: "Reconciler") var source: MemberSourceOptions
   @OptionGroup(title: "Console") var console: ConsoleOptions
   @OptionGroup(title: "Logging") var logging: LoggingOptions
@@ -176,6 +182,8 @@ struct ServerCommand: AsyncParsableCommand {
     options.forceNewCluster = forceNewCluster
     options.bootstrapRequires = bootstrapRequires
     options.initialAdmin = initialAdmin
+    options.isInsecure = insecure.isSet
+    options.hasSecureConsole = console.listenConsole.hasPrefix("https://")
     if autoJoin { options.autoJoin = try JoinRequest.sender() }
     options.snapshotCount = snapshotCount
     options.quotaBackendBytes = quotaBackendBytes
@@ -213,8 +221,11 @@ struct ServerCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    let options = try options()
+    var options = try options()
     let logger = logging.makeLogger("configsync.\(name)")
+    options.pages = pages.policy(consoleURL: console.consoleUrl, logger: logger)
+    // The console would otherwise listen before the member has refused to start.
+    try options.checkExposure()
     for notice in EtcdNotices.all { logger.notice("\(notice)") }
     for file in options.issuers.compactMap(\.clientSecretFile) {
       // Otherwise the first user who signs in would find the mistake.
@@ -249,6 +260,7 @@ struct ServerCommand: AsyncParsableCommand {
     var shown = try console.settings(
       tls: options.clientTLS, in: options.dataDirectory, sources: source.sources)
     shown?.issuers = options.issuers
+    shown?.memberPages = options.pages
     try await runService(logger, console: shown) { console in
       try await withThrowingTaskGroup(of: Void.self) { group in
         if let reconciler {

@@ -254,6 +254,7 @@ struct SnapshotCommand: AsyncParsableCommand {
               --initial-advertise-peer-urls \(initialAdvertisePeerUrls) \\
               \(initialCluster.isEmpty ? "" : "--initial-cluster \(initialCluster) ")--initial-cluster-token \(initialClusterToken)
           """)
+        initialAdvertisePeerUrls.commaSeparated.first.flatMap(noteOnExposure).map { print($0) }
       }
     }
   }

@@ -92,3 +92,16 @@ extension ClusterOptions {
       "your certificate \(cert) \(CertificateExpiry.text(expiry, now: now)); ask an administrator to renew it"
   }
 }
+
+extension ClusterOptions {
+  /// Returns the other contexts in the group of the cluster with some endpoints.
+  static func otherContexts(besides endpoints: [String]) -> [String] {
+    // Without a usable file, no group is known.
+    guard let file: ContextFile = try? contexts.get(),
+      let own: String = file.names.first(where: {
+        (try? file.context(named: $0).context.endpoints.contains(where: endpoints.contains)) == true
+      })
+    else { return [] }
+    return file.otherClusters(inGroupOf: own)
+  }
+}

@@ -299,6 +299,10 @@ extension CommandFailure {
       CommandFailure.advised(message, cause: cause, user, certified))
   }
 
+  /// A user who is denied can rarely read which roles an access.yaml manages.
+  private static let grantAdvice: String =
+    "Grant it in access.yaml, or with 'configsync auth role grant' if no such file manages the roles"
+
   /// Returns a message of the cluster in this program's words, if there is advice to give.
   private static func advised(
     _ message: String, cause: FailureCause, _ user: String?, _ certified: String?
@@ -326,13 +330,13 @@ extension CommandFailure {
       return "authentication is required: pass --user, or run 'configsync login'"
     }
     if cause == .permissionDenied, message.contains(/: (user '.*'|this user) .*: etcdserver:/) {
-      let advice: String = ". Grant it with 'configsync auth role grant'"
+      let advice: String = ". " + Self.grantAdvice
       return printableLine(message) + (message.contains(" has no permission to ") ? advice : "")
     }
     if cause == .permissionDenied {
       return
         "\(user.map { "user '\(printableLine($0))'" } ?? "this user") has no permission for this request. "
-        + "Grant it with 'configsync auth role grant' (\(message))"
+        + "\(Self.grantAdvice) (\(message))"
     }
     if cause == .rootMissing {
       return

@@ -40,6 +40,12 @@ func environmentPort(_ name: String, _ standard: Int) -> Int {
   environment(name)?.contains("://") == true ? standard : environment(name, standard)
 }
 
+/// Returns true if the variable is `true`. A value other than that or `false` is recorded in `EnvironmentProblems`.
+func environmentSwitch(_ name: String) -> Bool {
+  enum Choice: String, CaseIterable { case `true`, `false` }
+  return environmentChoice(name, Choice.false) == .true
+}
+
 /// Returns the case that the variable names, or `standard` if the variable is unset. An invalid
 /// value is recorded in `EnvironmentProblems`.
 func environmentChoice<Value: RawRepresentable & CaseIterable>(

@@ -8,10 +8,7 @@ struct OptionalCertificateFlag: ParsableArguments {
   )
   private var clientCertOptional: Bool = false
   /// `bootstrap` sets the variable, because operators edit `CONFIGSYNC_FLAGS`.
-  private var isSetByVariable: Bool =
-    environmentChoice("CLIENT_CERT_OPTIONAL", Choice.false) == .true
-
-  private enum Choice: String, CaseIterable { case `true`, `false` }
+  private var isSetByVariable: Bool = environmentSwitch("CLIENT_CERT_OPTIONAL")
 
   var isSet: Bool { clientCertOptional || isSetByVariable }
 

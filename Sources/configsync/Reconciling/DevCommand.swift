@@ -6,6 +6,7 @@ import Console
 import Daemon
 import Encryption
 import Foundation
+import GRPCServer
 import GitSource
 import HostSystem
 import KeyServices
@@ -66,6 +67,7 @@ struct DevCommand: AsyncParsableCommand {
   @OptionGroup var trust: TrustOptions
   @OptionGroup var secrets: SecretOptions
   @OptionGroup var console: ConsoleOptions
+  @OptionGroup var pages: PageOptions
   @OptionGroup var logging: LoggingOptions
 
   func validate() throws {
@@ -179,6 +181,7 @@ struct DevCommand: AsyncParsableCommand {
       var settings: RelaySettings = RelaySettings(endpoints: endpoints, prefixes: ["/"])
       settings.name = "dev"
       settings.httpURLs = [url]
+      (settings.isInsecure, settings.pages) = (true, pagePolicy)
       try await RelayServer(settings, logger: quietLogger("configsync.relay")).run {
         [listenHttp, advertisedHost] ports in
         started(listenHttp.isEmpty ? "http://\(advertisedHost):\(ports.http[0])" : listenHttp)
@@ -194,6 +197,13 @@ struct DevCommand: AsyncParsableCommand {
   }
 
   private static let relayPortOffset: Int = 20
+
+  /// A container's port is often published on loopback, where a page can reach it by DNS rebinding.
+  private var pagePolicy: PagePolicy {
+    pages.policy(
+      checking: .everywhere, consoleURL: console.consoleUrl,
+      logger: logging.makeLogger("configsync.dev"))
+  }
 
   private var advertisedHost: String { listenHost == "0.0.0.0" ? "127.0.0.1" : listenHost }
 
@@ -244,6 +254,7 @@ struct DevCommand: AsyncParsableCommand {
       repository: path, branch: branch ?? "HEAD", directory: repository.path, name: arguments.name)
     file.sources[0].interval = interval.duration
     var settings = try flags.settings(in: dataDir) { file }
+    settings?.memberPages = pagePolicy
     settings?.takesAnyPort = console.listenConsole.isEmpty
     return settings
   }
@@ -282,6 +293,7 @@ struct DevCommand: AsyncParsableCommand {
       "member\(other + 1)=http://127.0.0.1:\(peerPort(other))"
     }.joined(separator: ",")
     options.initialClusterToken = clusterToken
+    (options.isInsecure, options.pages) = (true, pagePolicy)
     options.clientThreads = 1
     options.encryption = { [masterKeyFile] in
       var settings = EncryptionSettings()

@@ -99,7 +99,9 @@ struct RelayCommand: AsyncParsableCommand {
       "The silence after which this relay, or an instance that polls it over HTTP, counts as gone.")
   var recordTTL: TimeSpan = environment("RECORD_TTL", TimeSpan(.seconds(30)))
 
+  @OptionGroup var insecure: InsecureFlag
   @OptionGroup(title: "TLS of the listeners") var tls: RelayTLSOptions
+  @OptionGroup(title: "Web pages") var pages: PageOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
   @OptionGroup var logging: LoggingOptions
 
@@ -136,7 +138,7 @@ struct RelayCommand: AsyncParsableCommand {
       throw CommandFailure(.unknown, "--prefix is required, as in --prefix /production/")
     }
     let logger: Logger = logging.makeLogger("relay")
-    let settings: RelaySettings = try settings()
+    let settings: RelaySettings = try settings(logger: logger)
     let ignoreData: @Sendable () -> Void = PrivateData.ignoring(
       directory: dataDir, entries: ["replica", "replica.previous"])
     try await runService(logger) {
@@ -147,7 +149,7 @@ struct RelayCommand: AsyncParsableCommand {
     }
   }
 
-  private func settings() throws -> RelaySettings {
+  private func settings(logger: Logger) throws -> RelaySettings {
     var settings: RelaySettings = RelaySettings(
       endpoints: cluster.endpoints.commaSeparated, prefixes: prefix)
     if !name.isEmpty { settings.name = name }
@@ -161,6 +163,8 @@ struct RelayCommand: AsyncParsableCommand {
     settings.httpURLs = listenHttp.commaSeparated
     settings.metricsURLs = listenMetricsUrls.commaSeparated
     settings.listenerTLS = tls.settings
+    settings.isInsecure = insecure.isSet
+    settings.pages = pages.policy(logger: logger)
     settings.trustsLocalCallers = trustLocal
     settings.servesStale = serveStale
     settings.holdsSecrets = !noSecrets

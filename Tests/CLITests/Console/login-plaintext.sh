@@ -10,7 +10,7 @@ source "${0%/*}/sso.sh"
 issuer=http://127.0.0.1:${ports[6]} remote=http://192.0.2.1:${ports[0]}
 background issuer "$(python_of browser)" "$here/login_issuer.py" "${ports[6]}"
 eventually curl -f "$issuer/keys"
-background server "$program" server --data-dir "$work/data" --listen-client-urls "$CONFIGSYNC_ENDPOINTS,$remote" \
+background server "$program" server --insecure --data-dir "$work/data" --listen-client-urls "$CONFIGSYNC_ENDPOINTS,$remote" \
   --listen-peer-urls "http://127.0.0.1:${ports[1]}" --bcrypt-cost 4 \
   --oidc-issuer-url "$issuer" --oidc-client-id cli --oidc-groups-claim groups
 eventually configsync get --prefix /none

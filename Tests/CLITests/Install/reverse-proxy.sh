@@ -12,7 +12,7 @@ cd "$work"
 says 0 '' configsync cert ca acme --dir certs
 says 0 '' configsync cert issue default --member --hosts 127.0.0.1,::1 --dir certs
 member=https://127.0.0.1:${ports[0]}
-background server "$program" server --data-dir data --listen-peer-urls "http://0.0.0.0:${ports[1]}" \
+background server "$program" server --insecure --data-dir data --listen-peer-urls "http://0.0.0.0:${ports[1]}" \
   --initial-cluster "default=http://127.0.0.1:${ports[1]}" --initial-advertise-peer-urls "http://127.0.0.1:${ports[1]}" \
   --listen-client-urls "https://0.0.0.0:${ports[0]}" --advertise-client-urls "$member" \
   --cert-file certs/default.pem --key-file certs/default.key

@@ -52,7 +52,7 @@ set_up() {
 
   # The flag is that of table.sh, so that both use one build cache.
   build_services -race
-  background server "$program" server --data-dir "$work/data" "${listener[@]}" \
+  background server "$program" server --insecure --data-dir "$work/data" "${listener[@]}" \
     --listen-client-urls "$CONFIGSYNC_ENDPOINTS,https://$uplink:${ports[0]}" --listen-peer-urls "http://127.0.0.1:${ports[1]}"
   eventually configsync get --prefix /none
   each set_keys edge v1

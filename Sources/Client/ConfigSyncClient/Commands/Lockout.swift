@@ -9,18 +9,35 @@ package struct Lockout: Sendable, Encodable {
   package var isEnforced: Bool
   /// False if the store had no user of this name.
   package var existed: Bool
+  /// False if the name is no user's, in any spelling that the lockout matches, and no sign-in with it is recorded.
+  package var isKnown: Bool
   /// The roles that were taken because the store can't enforce the lockout.
   package var takenRoles: [String]
 
+  /// The reason why the lockout may have missed the person; nil if the name is known.
+  package var doubt: String? {
+    isKnown
+      ? nil
+      : "'\(oneLine(user))' is locked out, but it is no user and no sign-in with it is recorded, so the person may have another name. "
+        + "For single sign-on, that is the issuer's prefix and the token's user claim: "
+        + "'configsync get --prefix --keys-only \(ReservedKeys.signIns)' lists those names"
+  }
+
+  /// Returns nil if there are no other contexts in the cluster's group.
+  package static func note(onOtherClusters contexts: [String]) -> String? {
+    contexts.isEmpty
+      ? nil
+      : "the lockout doesn't reach the group's other clusters. Repeat it for: "
+        + contexts.joined(separator: ", ")
+  }
+
   /// The reasons why the lockout may do less than the operator expects.
   package var warnings: [String] {
-    let unknown: String =
-      "there was no user '\(oneLine(user))'; check the spelling, unless it is an OIDC user who only has roles through a group"
     let roles: String = takenRoles.isEmpty ? "none" : oneLine(takenRoles.joined(separator: ", "))
     let unenforced: String =
       "etcd and members of earlier releases don't enforce lockouts, so '\(oneLine(user))' has lost its roles "
       + "instead (\(roles)). Its open watches may continue, and unlocking only restores the roles in access.yaml"
-    return (existed ? [] : [unknown]) + (isEnforced ? [] : [unenforced])
+    return isEnforced ? [] : [unenforced]
   }
 }
 
@@ -49,6 +66,7 @@ extension ConfigClient {
     guard try await authStatus().isEnabled else { throw LockoutRefusal.authenticationDisabled }
     let role: String = AccessNames.lock + user
     let existed: Bool = try await rolesIfExists(of: user) != nil
+    let isKnown: Bool = try await knows(user)
     do {
       try await addRole(role)
     } catch let error as ClientError where error.kind == .refused {
@@ -57,31 +75,43 @@ extension ConfigClient {
     }
     let held: [String] = try await rolesIfExists(of: user) ?? []
     if held.contains(role) {
-      return Lockout(user: user, isEnforced: true, existed: existed, takenRoles: [])
+      return Lockout(
+        user: user, isEnforced: true, existed: existed, isKnown: isKnown, takenRoles: [])
     }
     guard user != caller else {
       try await deleteRole(role)
       throw LockoutRefusal.administratorNeeded
     }
     for role in held { try await takeRole(role, from: user) }
-    return Lockout(user: user, isEnforced: false, existed: existed, takenRoles: held)
+    return Lockout(
+      user: user, isEnforced: false, existed: existed, isKnown: isKnown, takenRoles: held)
   }
 
   /// Lifts a lockout.
   ///
   /// - Returns: false if the user was not locked out.
   package func unlock(_ user: String) async throws -> Bool {
-    do {
-      try await deleteRole(AccessNames.lock + user)
-      return true
-    } catch let error as ClientError where error.cause == .unknownUserOrRole {
-      return false
-    }
+    let locked: [String] = try await lockedUsers().filter { Self.isSame($0, user) }
+    for name in locked { try await deleteRole(AccessNames.lock + name) }
+    return !locked.isEmpty
   }
 
   /// Returns the users that are locked out, ascending.
   package func lockedUsers() async throws -> [String] {
     try await roles().compactMap(AccessNames.lockedUser)
+  }
+
+  /// A binding makes its names users. So does a lockout, which therefore proves nothing.
+  private func knows(_ user: String) async throws -> Bool {
+    for name in try await users() where Self.isSame(name, user) {
+      if try await rolesIfExists(of: name) != [AccessNames.lock + name] { return true }
+    }
+    let key: String = ReservedKeys.signIns + AccessNames.folded(user)
+    return try await !range(.key(Array(key.utf8))).items.isEmpty
+  }
+
+  private static func isSame(_ first: String, _ second: String) -> Bool {
+    AccessNames.folded(first).utf8.elementsEqual(AccessNames.folded(second).utf8)
   }
 
   private func rolesIfExists(of user: String) async throws -> [String]? {

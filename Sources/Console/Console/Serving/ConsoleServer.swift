@@ -67,9 +67,12 @@ package final class ConsoleServer: Sendable {
     var limits = GRPCLimits()
     (limits.messageBytes, limits.connections) = (ConsoleLimits.bodyBytes, 6 * ConsoleLimits.streams)
     let (address, listener): (ListenAddress, GRPCListener)
+    var pages: PagePolicy = settings.pages
+    pages.log = { [logger] in logger.warning("refused a request", metadata: ["reason": "\($0)"]) }
     func bind(_ address: ListenAddress) async throws -> GRPCListener {
       try await GRPCListener(
-        services: GRPCServices(), http: answer, addresses: [address], identity: identity,
+        services: GRPCServices(), http: answer, pages: pages, addresses: [address],
+        identity: identity,
         threads: 1, limits: limits)
     }
     address = settings.listen

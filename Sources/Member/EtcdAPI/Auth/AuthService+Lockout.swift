@@ -17,7 +17,7 @@ extension AuthService {
       let admin: AuthName? = state.isEnabled ? nil : base.options.initialAdmin.map { AuthName($0) }
       guard state.isEnabled || admin != nil else { throw StoreError.auth(.authDisabled) }
       let caller: Caller = try await session.caller()
-      guard name != .root, name != caller.user, name != admin else {
+      guard ![.root, caller.user?.folded, admin?.folded].contains(name.folded) else {
         throw GRPCStatus(
           .failedPrecondition,
           "configsync: you can't lock out yourself or the user 'root': an administrator must remain"

@@ -11,6 +11,12 @@ extension AuthName {
   /// True for the user that holds a group's roles. No client can authenticate as it.
   package var isGroup: Bool { bytes.starts(with: AuthName.groupPrefix) }
 
+  /// The form in which lockouts compare names. Issuers send an address as their directory spells it, in any letter case.
+  package var folded: AuthName {
+    guard bytes.contains(UInt8(ascii: "@")), !isGroup else { return self }
+    return AuthName(bytes: Array(String(decoding: bytes, as: UTF8.self).lowercased().utf8))
+  }
+
   /// The role whose existence locks this user out.
   package var lockRole: AuthName { AuthName(bytes: AuthName.lockPrefix + bytes) }
 
@@ -36,7 +42,9 @@ extension AuthState {
   }
 
   /// Returns true if a user or a group is locked out.
-  package func isLocked(_ name: AuthName) -> Bool { lockedUsers.contains(name) }
+  package func isLocked(_ name: AuthName) -> Bool {
+    !lockedUsers.isEmpty && lockedUsers.contains(name.folded)
+  }
 
   /// Returns true if the caller is refused whatever it has proven.
   package func bars(_ caller: Caller) -> Bool {
@@ -61,7 +69,7 @@ extension AuthState {
   package func lockout(of name: AuthName, isEnforced: Bool) -> AccessEdit {
     let (user, role) = (users[name], name.lockRole)
     let held: [AuthName] = (user?.roles ?? []).filter { $0 != role } + (isEnforced ? [role] : [])
-    var changes: [AuthChange] = isLocked(name) ? [] : [.addRole(role)]
+    var changes: [AuthChange] = roles[role] != nil ? [] : [.addRole(role)]
     if user != nil { changes.append(.deleteUser(name)) }
     changes.append(.addUser(name, passwordHash: user?.passwordHash))
     changes += held.map { .giveRole($0, to: name) }

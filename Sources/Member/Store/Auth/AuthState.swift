@@ -20,7 +20,7 @@ package struct AuthState: Sendable {
   package internal(set) var roles: [AuthName: [Permission]] = [:]
   /// The keys that a combination of roles makes readable and writable.
   private var grants: [[AuthName]: Grants] = [:]
-  /// The users and groups that are locked out.
+  /// The folded names of the users and groups that are locked out.
   private(set) var lockedUsers: Set<AuthName> = []
 
   init(version: AuthVersion) { self.version = version }
@@ -74,7 +74,7 @@ package struct AuthState: Sendable {
   /// - Complexity: O(*p* log *p*) in the permissions of each such combination.
   mutating func collectGrants() {
     grants = [:]
-    lockedUsers = Set(roles.keys.compactMap(\.lockedUser))
+    lockedUsers = Set(roles.keys.compactMap(\.lockedUser?.folded))
     for list in Set(users.values.map(\.roles)) { grants[list] = combinedGrants(of: list) }
   }
 

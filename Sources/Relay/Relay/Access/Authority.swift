@@ -136,7 +136,22 @@ final class Authority: Sendable {
     }
   }
 
-  /// Returns the credential for a stream, which keeps its caller after the token has expired.
+  /// Returns nil unless the credential is a valid token of an issuer.
+  func deadline(of credential: Credential) async -> TokenDeadline? {
+    guard case .token(let token) = credential,
+      (try? await permit(for: credential))?.response.caller.byIssuer == true
+    else { return nil }
+    return await TokenDeadline(of: token)
+  }
+
+  /// Throws if the cluster refuses an issuer's token that has reached its deadline. During an outage, its last verdict
+  /// holds, so that services can still start.
+  func checkExpired(_ credential: Credential) async throws(GRPCStatus) {
+    guard let permit: Permit = try? await ask(about: credential, in: generation) else { return }
+    try permit.checkCaller()
+  }
+
+  /// Returns the credential for a stream, which keeps its caller after a password's token has expired.
   func pinned(_ credential: Credential) async -> Credential {
     guard case .token = credential, let permit: Permit = try? await permit(for: credential),
       permit.response.hasCaller

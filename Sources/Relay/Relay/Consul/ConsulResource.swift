@@ -58,7 +58,7 @@ struct ConsulResource: Sendable {
     let ticket: PollBoard.Ticket = try shared.ticket(for: request.folder)
     defer { shared.polls.leave(ticket) }
     var poll = ConsulPoll(request, at: shared, as: credential, ticket: ticket)
-    return try await poll.run()
+    return try await poll.run(for: request.caller)
   }
 
   private func fixedBody(for http: HTTPRequest) throws(ConfigProblem) -> String {

@@ -264,10 +264,4 @@ final class ReplicaKeeper: Sendable {
 extension GRPCStatus {
   static let tooManyRequests: GRPCStatus = GRPCStatus(
     .resourceExhausted, "etcdserver: too many requests")
-
-  func with(detail: String) -> GRPCStatus {
-    var status: GRPCStatus = self
-    status.detail = detail
-    return status
-  }
 }

@@ -79,7 +79,7 @@ struct ConfigResource: Sendable {
     defer { polls.leave(ticket) }
     var poll = ConfigPoll(
       request, at: self, as: credential, granted: (access, generation), ticket: ticket)
-    var response: Response = try await poll.run()
+    var response: Response = try await poll.run(for: request.caller)
     if request.wantsCommit, let commit: CommitID = await poll.commit() {
       response.headers.add(name: "configsync-commit", value: commit.text)
     }

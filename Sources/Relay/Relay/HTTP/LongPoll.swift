@@ -1,4 +1,5 @@
 import ConfigSyncClient
+import EtcdAPI
 import NIOHTTP1
 import RecordModel
 import RelayCore
@@ -27,7 +28,27 @@ enum PollStep {
 extension LongPoll {
   var relay: RelayParts { resource.relay }
 
-  mutating func run() async throws(ConfigProblem) -> ConfigResource.Response {
+  /// Answers no later than an issuer's token expires, so that the client's next request has a new one.
+  mutating func run(for caller: HTTPCaller) async throws(ConfigProblem) -> ConfigResource.Response {
+    guard let deadline: TokenDeadline = await relay.authority.deadline(of: caller.credential) else {
+      return try await run(until: nil)
+    }
+    let remaining: Duration = deadline.remaining
+    let response: ConfigResource.Response = try await run(
+      until: remaining > .zero ? .now + remaining : nil)
+    // The end of a wait tells nothing new.
+    guard deadline.remaining == .zero, remaining == .zero || response.status != .notModified else {
+      return response
+    }
+    do { try await relay.authority.checkExpired(caller.credential) } catch {
+      throw ConfigProblem(error)
+    }
+    return response
+  }
+
+  private mutating func run(until limit: ContinuousClock.Instant?) async throws(ConfigProblem)
+    -> ConfigResource.Response
+  {
     var outcome: Result<ConfigResource.Response, ConfigProblem> = .success(
       .init(status: .notModified))
     var wasOnline: Bool = false
@@ -46,9 +67,10 @@ extension LongPoll {
       if case .respond(let response) = step { return response }
       if case .wait(let latest) = step { outcome = latest }
       // A client learns of an outage at once, since it may have another relay.
-      guard .now < arrival + wait, relay.keeper.isOnline || !wasOnline else { break }
+      let end: ContinuousClock.Instant = min(arrival + wait, limit ?? arrival + wait)
+      guard .now < end, relay.keeper.isOnline || !wasOnline else { break }
       wasOnline = relay.keeper.isOnline
-      resource.polls.wake(ticket, at: arrival + wait)
+      resource.polls.wake(ticket, at: end)
     }
     return try outcome.get()
   }

@@ -9,6 +9,7 @@ struct IssuerTokens: TokenScheme {
   let issuers: TrustedIssuers
   let others: any TokenScheme
   let member: ClusterMember
+  let signIns: SignInRecord
   var needsPassword: Bool { others.needsPassword }
 
   func issue(to user: AuthName, provenAt revision: UInt64) async throws -> String {
@@ -46,7 +47,7 @@ struct IssuerTokens: TokenScheme {
   /// Returns true if a trusted issuer's keys decide on a token. That says nothing about its validity.
   func isOfIssuer(_ text: String) async -> Bool { await issuers.knows(Self.parse(text)?.issuer) }
 
-  private static func parse(_ text: String) async -> SignedToken? {
+  static func parse(_ text: String) async -> SignedToken? {
     await offEventLoop { SignedToken(withoutScheme(text)) }
   }
 
@@ -64,7 +65,10 @@ struct IssuerTokens: TokenScheme {
 
   private func caller(named identity: IssuerIdentity) throws(TokenRefusal) -> Caller {
     let name: AuthName = AuthName(identity.user)
-    if let caller = member.store.auth.caller(named: name, groups: identity.groups) { return caller }
+    if let caller = member.store.auth.caller(named: name, groups: identity.groups) {
+      if member.store.auth.users[name] == nil { signIns.note(name) }
+      return caller
+    }
     throw TokenRefusal(
       .unknownUser,
       "the user \(TokenRefusal.quoted(identity.user)) does not exist, and has no group with a role",

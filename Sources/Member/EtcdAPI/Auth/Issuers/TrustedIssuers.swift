@@ -6,7 +6,7 @@ package import OpenID
 /// The OpenID Connect issuers whose tokens a member accepts, with their keys.
 package struct TrustedIssuers: Sendable {
   /// Seconds by which the clocks of an issuer and this member may differ.
-  private static let leeway: Double = 60
+  static let leeway: Double = 60
 
   private let issuers: [IssuerKeys]
 
