@@ -221,6 +221,7 @@ spec:
             - --key-file=/etc/configsync/client/tls.key
             - --trusted-ca-file=/etc/configsync/client/ca.crt
             - --client-cert-user=cn
+            - --initial-admin=root
             - --peer-cert-file=/etc/configsync/peer/tls.crt
             - --peer-key-file=/etc/configsync/peer/tls.key
             - --peer-trusted-ca-file=/etc/configsync/peer/ca.crt
@@ -264,6 +265,55 @@ spec:
       spec:
         accessModes: ["ReadWriteOnce"]
         resources: {requests: {storage: 8Gi}}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: configsync-roles-e92d0c09
+  namespace: "configsync"
+  labels: {app.kubernetes.io/name: configsync, app.kubernetes.io/instance: "configsync", app.kubernetes.io/component: roles}
+  annotations: {"argocd.argoproj.io/sync-options":"Force=true,Replace=true"}
+spec:
+  backoffLimit: 6
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: configsync, app.kubernetes.io/instance: "configsync", app.kubernetes.io/component: hook}
+      annotations: {}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 10001
+        runAsNonRoot: true
+        runAsUser: 10001
+        seccompProfile:
+          type: RuntimeDefault
+      restartPolicy: Never
+      containers:
+        - name: roles
+          image: "localhost/configsync:0.15.0"
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          args: ["chart-job","permissions","--source=default"]
+          env:
+            - {name: CONFIGSYNC_ENDPOINTS, value: "https://configsync-0.configsync-headless.configsync.svc.cluster.local:2379,https://configsync-1.configsync-headless.configsync.svc.cluster.local:2379,https://configsync-2.configsync-headless.configsync.svc.cluster.local:2379"}
+            - {name: CONFIGSYNC_CACERT, value: /etc/configsync/user/ca.crt}
+            - {name: CONFIGSYNC_CERT, value: /etc/configsync/user/tls.crt}
+            - {name: CONFIGSYNC_KEY, value: /etc/configsync/user/tls.key}
+          resources:
+            requests:
+              cpu: 100m
+              memory: 256Mi
+          volumeMounts: [{"mountPath":"/etc/configsync/user","name":"root"}]
+      volumes:
+        - {name: root, secret: {secretName: "configsync-root", defaultMode: 0440}}
 ---
 apiVersion: batch/v1
 kind: Job

@@ -29,7 +29,10 @@ autoCompactionRetention: 720h
 # Both ports always use mutual TLS. Each secret has ca.crt, tls.crt and tls.key, as cert-manager writes them.
 # Set all four or none. With none, a Job creates them, and renews them during an upgrade in their last third.
 auth:
-  # Admits only the user root while authentication is disabled, as after the loss of all volumes. Set it once you use permissions.
+  # The chart requires either `permissions.enabled` or this. It lets the members run without permissions, so that every client
+  # with a certificate has full access. TLS stays enabled.
+  insecure: false
+  # Admits only the user root while authentication is disabled, as after the loss of all volumes. `permissions.enabled` implies it.
   required: false
   # A Job enables permissions, and gives the reconciler, relays and the sink their roles. The reconciler gets `root`, which
   # access.yaml requires. The Job removes a role that it has granted once these values omit it.

@@ -71,7 +71,8 @@ move_to helm
 helm install configsync "$released" -f values.yaml --set image.tag=former >>helm.log
 works
 before=$(keys)
-helm upgrade configsync "$chart" -f values.yaml >>helm.log
+says 1 auth.insecure=true helm upgrade configsync "$chart" --reuse-values
+helm upgrade configsync "$chart" -f values.yaml --set auth.insecure=true >>helm.log
 works
 same "$(keys)" "$before"
 # The released CA signs a certificate with a new name, and the Job enables permissions for the relay and the sink.
@@ -87,7 +88,7 @@ move_to pruned
 sync_chart "$released" --set image.tag=former
 works
 before=$(keys)
-sync_chart "$chart"
+sync_chart "$chart" --set auth.insecure=true
 works
 same "$(keys)" "$before"
 passed 'so does an upgrade that prunes'

@@ -6,9 +6,10 @@
 source "${0%/*}/../scenario.sh"
 chart=$project/Packaging/helm/configsync
 python=$(python_of kubernetes)
-render() { helm template store "$chart" -n acme "$@" >all.yaml && "${python%/*}/kubernetes-validate" --strict all.yaml; }
+choice=auth.insecure=true
+render() { helm template store "$chart" -n acme --set "$choice" "$@" >all.yaml && "${python%/*}/kubernetes-validate" --strict all.yaml; }
 
-helm lint --strict "$chart"
+helm lint --strict "$chart" --set auth.permissions.enabled=true
 "$project/Packaging/manifests.sh" | diff - "$project/Packaging/kubernetes.yaml"
 "${python%/*}/kubernetes-validate" --strict "$project/Packaging/kubernetes.yaml"
 "${python%/*}/kubernetes-validate" --strict "$project/Packaging/relay-sidecar.yaml"
@@ -18,11 +19,28 @@ says 1 replicaCount render --set replicaCount=2
 says 1 'none of them' render --set auth.peer.existingSecret=mine
 render --set 'replicaCount=5,podAntiAffinityPreset=hard,encryption.existingSecret=a,image.pullSecrets={a},nodeSelector.a=b'
 
+# The chart renders only with permissions or auth.insecure, and only the latter lifts the servers' own check.
+servers() { helm template store "$chart" --set 'relay.enabled=true,relay.prefixes={/},run.config.sources[0].url=/repo,run.config.sources[0].name=a' "$@"; }
+security() { servers "$@" | grep -oE 'initial-admin=root|CONFIGSYNC_INSECURE, value: "true"' | cut -d , -f 1 | xargs; }
+for undecided in --set=auth.{insecure=false,required=true} "-f=$chart/presets/one-pod.yaml"; do
+  for hint in auth.{permissions.enabled,insecure}=true; do says 1 "$hint" servers "$undecided"; done
+done
+prints_exactly initial-admin=root security --set auth.permissions.enabled=true,auth.required=false
+prints_exactly initial-admin=root security -f "$chart/presets/production.yaml"
+prints_exactly 'CONFIGSYNC_INSECURE CONFIGSYNC_INSECURE' security --set auth.insecure=true
+says 0 initial-admin=root security --set auth.insecure=true,auth.required=true
+says 1 insecure servers --set-string auth.insecure=false
+for plaintext in 'extraArgs={--listen-peer-urls,http://0.0.0.0:2380}' 'relay.extraArgs={--listen-http=http://0.0.0.0:2391}'; do
+  says 1 'a listener without TLS' servers --set auth.permissions.enabled=true --set "$plaintext"
+  says 0 '' servers --set auth.permissions.enabled=true,auth.insecure=true --set "$plaintext"
+  says 0 '' servers --set auth.permissions.enabled=true --set "${plaintext/0.0.0.0/127.0.0.1}"
+done
+
 # Every render is the same, and has no key. A chat's URL is only in a Secret.
 for preset in /dev/null "$chart"/presets/*.yaml; do
   settings=(-f "$preset" --set 'run.config.sources[0].url=/repo,run.config.statuses[0].url=https://chat.example.com/hook')
   render "${settings[@]}"
-  helm template store "$chart" -n acme "${settings[@]}" | cmp - all.yaml
+  helm template store "$chart" -n acme --set "$choice" "${settings[@]}" | cmp - all.yaml
   says 1 '' grep -E '^ *(tls|master)\.key:|argocd.argoproj.io/hook' all.yaml
   # shellcheck disable=SC2016 # awk expands it.
   prints_exactly Secret awk '/^kind:/ { kind = $2 } /chat.example.com/ { print kind }' all.yaml
@@ -47,7 +65,7 @@ says 1 'require auth.permissions.enabled' render --set 'auth.permissions.onCall=
 says 1 externalHosts render --set 'externalHosts={https://config.example.com}'
 
 # The chart ships the alerts and the dashboard unchanged.
-helm template store "$chart" -s templates/monitoring.yaml \
+helm template store "$chart" --set "$choice" -s templates/monitoring.yaml \
   --set 'metrics.podMonitor.enabled=true,metrics.prometheusRule.enabled=true,metrics.dashboard.enabled=true' >monitoring.yaml
 "$python" - "$chart/monitoring" <<'END'
 import json, sys, yaml
@@ -60,7 +78,7 @@ END
 # Each workload gets its own extras, unchanged, and the Services and Ingresses lead to its ports.
 values=$project/Tests/CLITests/Install/chart-values.yaml
 certificates=(--set=auth.{peer,client,root,reconciler}.existingSecret=mine)
-template() { helm template store "$chart" -n acme "${certificates[@]}" "$@"; }
+template() { helm template store "$chart" -n acme --set "$choice" "${certificates[@]}" "$@"; }
 source=(--set 'run.config.sources[0].name=default,run.config.sources[0].url=/repo')
 relay=(--set 'relay.enabled=true,relay.prefixes={/a/},auth.relay.existingSecret=relays')
 render "${certificates[@]}" -f "$values" --set relay.enabled=true,auth.relay.existingSecret=relays
@@ -211,7 +229,7 @@ added += ("sink", "onePod", "affinity", "topology", "maxAge", "secretsJob", "ext
 for section in values, values["run"], values["disasterRecovery"]["cronjob"]:
     for key in [key for key in section if key.startswith(added)]:
         del section[key]
-del values["relay"], values["auth"]["relay"], values["auth"]["oidc"], values["auth"]["permissions"]
+del values["relay"], values["auth"]["relay"], values["auth"]["oidc"], values["auth"]["permissions"], values["auth"]["insecure"]
 del values["run"]["podAnnotations"], values["disasterRecovery"]["cronjob"]["podAnnotations"]
 with open(sys.argv[1], "w") as file:
     yaml.safe_dump(values, file)
@@ -219,3 +237,5 @@ END
 chart=reused template "${source[@]}" --set run.config.webhooks.listen=127.0.0.1:9000 | diff - plain.yaml
 chart=reused template -f "$values" | diff - all.yaml
 chart=reused render --set 'relay.enabled=true,relay.prefixes={/a/}'
+says 1 auth.insecure=true helm template store reused
+says 0 initial-admin=root helm template store reused --set auth.permissions.enabled=true

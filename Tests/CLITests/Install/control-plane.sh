@@ -38,6 +38,7 @@ create_git_volume
 (cd repository && echo 'prefix: /acme' >>configsync.yaml && commit && git push -q "$work/$(volume_of git)" main)
 cat >values.yaml <<'END'
 image: {tag: current}
+auth: {insecure: true}
 run:
   config: {sources: [{name: acme, url: "file:///git", interval: 2s}]}
   extraVolumes: [{name: git, persistentVolumeClaim: {claimName: git}}]

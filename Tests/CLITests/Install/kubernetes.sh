@@ -14,7 +14,7 @@ mkdir bin && ln -s "$program" bin/configsync
 PATH=$work/bin:$PATH
 
 render() {
-  helm template store "$chart" -n acme "$@" \
+  helm template store "$chart" -n acme --set auth.insecure=true "$@" \
     --set auth.client.existingSecret=client,auth.root.existingSecret=root,auth.reconciler.existingSecret=reconciler \
     --set auth.relay.existingSecret=relay,auth.peer.existingSecret=peer | cat - secrets.yaml >all.yaml
   "${python%/*}/kubernetes-validate" --strict all.yaml

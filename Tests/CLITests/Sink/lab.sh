@@ -53,7 +53,7 @@ start_lab() {
 # Takes the chart's value `sinks` from standard input, and gives the sink only the chart's Role.
 configure_sinks() {
   cat >values.yaml
-  helm template configsync "$chart" -n acme -f values.yaml -s templates/sink-rbac.yaml \
+  helm template configsync "$chart" -n acme -f values.yaml -s templates/sink-rbac.yaml --set auth.insecure=true \
     --set=auth.{peer,client,root,reconciler,sink}.existingSecret=unused | kubectl apply -f - >/dev/null
   issue_token
   printf '%s\n' 'apiVersion: configsync/v1' \

@@ -21,6 +21,7 @@ set_pool 10
 deploy api
 cat >values.yaml <<'END'
 image: {tag: current}
+auth: {permissions: {enabled: true}}
 run:
   existingSecret: keys
   extraVolumes: [{name: git, persistentVolumeClaim: {claimName: git}}]
@@ -53,6 +54,10 @@ before=$(versions configmap/api-env secret/api-database deployment/api)
 mv "$(volume_of git)"/HEAD{,.away}
 kubectl delete --wait=false pvc/data-configsync-0 >/dev/null
 kubectl delete pod/configsync-0 >/dev/null
+# The empty member admits only root until the roles Job has run again.
+retry says 0 'is disabled' configsync auth status
+kubectl delete job -l app.kubernetes.io/component=roles >/dev/null
+helm upgrade configsync "$chart" --reuse-values >>helm.log
 reports 'is not a Git repository'
 mv "$(volume_of git)"/HEAD{.away,}
 recovered >/dev/null

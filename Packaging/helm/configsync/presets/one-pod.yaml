@@ -1,6 +1,7 @@
 # One member, its reconciler and the sink in a single pod. If its volume is lost, the keys are rebuilt from Git.
 #
-#   helm install configsync CHART -f CHART/presets/one-pod.yaml --set 'run.config.sources[0].url=https://…'
+#   helm install configsync CHART -f CHART/presets/one-pod.yaml \
+#     --set auth.permissions.enabled=true --set 'run.config.sources[0].url=https://…'
 onePod: true
 replicaCount: 1
 encryption: {generate: true}

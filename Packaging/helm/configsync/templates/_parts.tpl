@@ -21,6 +21,26 @@
 {{ .Values.encryption.existingSecret | default (empty .Values.encryption.generate | ternary "" (print (include "name" .) "-encryption")) }}
 {{- end }}
 
+{{- /* Fails unless the members and relays are secure, or the values accept that they aren't. */}}
+{{- define "checkSecurity" }}
+{{- if not .Values.auth.insecure }}
+{{- if not (.Values.auth.permissions).enabled }}
+{{- fail "set auth.permissions.enabled=true, so that each client needs a role. To run without permissions, or to manage them yourself, set auth.insecure=true instead. Without permissions, every client with a certificate has full access" }}
+{{- end }}
+{{- /* The chart's own listeners always use TLS, but a later flag replaces them. */}}
+{{- $relayArgs := and (.Values.relay).enabled .Values.relay.extraArgs }}
+{{- range $name, $args := dict "extraArgs" .Values.extraArgs "relay.extraArgs" $relayArgs }}
+{{- range regexFindAll `--listen-(client-urls|peer-urls|http)[= ]\S+` ($args | default list | join " ") -1 }}
+{{- range regexFindAll `http://[^,]+` . -1 }}
+{{- if not (regexMatch `^http://(127\.|localhost:|\[::1\]:)` .) }}
+{{- fail (printf "%s has a listener without TLS, %s: use https, or set auth.insecure=true" $name .) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "pod" -}}
 enableServiceLinks: false
 securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}

@@ -1,5 +1,6 @@
 {{- $labels := include "labels" (list . "member") }}
 {{- $snapshot := .Values.startFromSnapshot }}
+{{- include "checkSecurity" . }}
 {{- include "checkVolumes" . }}
 {{- $hasRun := and .Values.onePod .Values.run.config }}
 {{- $hasSink := and .Values.onePod .Values.sinks }}
@@ -120,7 +121,7 @@ spec:
             - --key-file=/etc/configsync/client/tls.key
             - --trusted-ca-file=/etc/configsync/client/ca.crt
             - --client-cert-user=cn
-            {{- if .Values.auth.required }}
+            {{- if or .Values.auth.required (.Values.auth.permissions).enabled }}
             - --initial-admin=root
             {{- end }}
             {{- if $issuers }}
@@ -151,6 +152,9 @@ spec:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             # --auto-join and commands of `kubectl exec` run as the user root.
             {{- include "client" . | nindent 12 }}
+            {{- if .Values.auth.insecure }}
+            - {name: CONFIGSYNC_INSECURE, value: "true"}
+            {{- end }}
             {{- with .Values.extraEnvVars }}{{ include "items" . | trim | nindent 12 }}{{ end }}
           envFrom:
             - configMapRef: {name: {{ include "name" . }}}

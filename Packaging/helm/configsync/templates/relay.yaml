@@ -59,6 +59,9 @@ spec:
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             {{- include "client" . | nindent 12 }}
+            {{- if .Values.auth.insecure }}
+            - {name: CONFIGSYNC_INSECURE, value: "true"}
+            {{- end }}
             {{- with $relay.extraEnvVars }}{{ include "items" . | trim | nindent 12 }}{{ end }}
           {{- with include "envFrom" $relay }}
           envFrom: {{- trim . | nindent 12 }}
