@@ -42,7 +42,7 @@ kind: PersistentVolumeClaim
 metadata:
   name: configsync-backup
   namespace: "configsync"
-  annotations: {helm.sh/resource-policy: keep}
+  annotations: {helm.sh/resource-policy: keep, argocd.argoproj.io/sync-options: Prune=false}
 spec:
   accessModes: ["ReadWriteOnce"]
   resources: {requests: {storage: 24Gi}}

@@ -53,6 +53,7 @@ for change in initialClusterToken=restored startFromSnapshot.enabled=true 'auth.
   [ "$(roles_job --set "$change")" != "$(roles_job)" ]
 done
 says 1 '' grep helm.sh/hook <(production -s templates/permissions-job.yaml)
+says 0 'argocd.argoproj.io/sync-options: Prune=false' grep -A 5 '^kind: PersistentVolumeClaim' <(production -s templates/backups.yaml)
 # A restore replaces neither the reconcilers' pods nor the relays'.
 others=(-s templates/run.yaml -s templates/relay.yaml)
 production "${others[@]}" --set initialClusterToken=restored,startFromSnapshot.enabled=true | cmp - <(production "${others[@]}")

@@ -63,7 +63,8 @@ kind: PersistentVolumeClaim
 metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace | quote }}
-  annotations: {helm.sh/resource-policy: keep}
+  {{- /* Argo CD ignores Helm's annotation when it prunes. */}}
+  annotations: {helm.sh/resource-policy: keep, argocd.argoproj.io/sync-options: Prune=false}
 spec:
   accessModes: {{ toJson $backups.pvc.accessModes }}
   {{- with $backups.pvc.storageClassName }}
