@@ -111,7 +111,13 @@ class Pod:
         result |= {"KUBERNETES_SERVICE_HOST": "10.77.0.1", "KUBERNETES_SERVICE_PORT": sys.argv[1]}
         for source in container["envFrom"]:
             kind = "secrets" if source["secretRef"] else "configmaps"
-            data = self.data(kind, (source["secretRef"] or source["configMapRef"])["name"])
+            reference = source["secretRef"] or source["configMapRef"]
+            try:
+                data = self.data(kind, reference["name"])
+            except APIError as error:
+                if reference["optional"] and str(error).endswith(": 404"):
+                    continue
+                raise
             result |= {key: value.decode() for key, value in data.items()}
         for each in container["env"]:
             result[str(each["name"])] = self.name if each["valueFrom"] else str(each["value"])

@@ -13,13 +13,31 @@ values apply as they are, and `hooks.yaml` renders nothing.
 {{ if and .Values.startFromSnapshot.enabled (not .Values.startFromSnapshot.existingClaim) (not .Values.startFromSnapshot.snapshotFilename) }}true{{ end }}
 {{- end }}
 
-{{- /* `existing` once the cluster with this token is known to have run. Earlier charts didn't record the token.
-The member of `onePod` may always bootstrap again. */}}
+{{- /*
+True if hooks decide when the members may bootstrap. The list of ConfigMaps is an empty dict only if Helm isn't connected.
+The member of `onePod` may always bootstrap again.
+*/}}
+{{- define "hasBootstrapHooks" -}}
+{{ if and (not .Values.onePod) (lookup "v1" "ConfigMap" .Release.Namespace "") }}true{{ end }}
+{{- end }}
+
+{{- /* The name of the ConfigMap that lets the members bootstrap. Pods with another token don't read it. */}}
+{{- define "bootstrapMap" -}}
+{{ include "name" . }}-bootstrap-{{ sha256sum .Values.initialClusterToken | trunc 8 }}
+{{- end }}
+
+{{- /* True if an earlier install or upgrade has failed while the members were allowed to bootstrap. */}}
+{{- define "isBootstrapping" -}}
+{{ if lookup "v1" "ConfigMap" .Release.Namespace (include "bootstrapMap" .) }}true{{ end }}
+{{- end }}
+
+{{- /* `existing` once the cluster with this token is known to have run. Earlier charts didn't record the token. */}}
 {{- define "clusterState" -}}
 {{- $map := lookup "v1" "ConfigMap" .Release.Namespace (include "name" .) }}
 {{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "name" .) }}
 {{- $token := .Values.initialClusterToken }}
 {{- $hasRun := or (eq (dig "data" "CONFIGSYNC_INITIAL_CLUSTER_STATE" "" $map) "existing") (dig "status" "readyReplicas" 0 $set) }}
+{{- $hasRun = and $hasRun (not (include "isBootstrapping" .)) }}
 {{- if include "awaitsSnapshot" . -}}
 existing
 {{- else if and $hasRun (not .Values.onePod) (eq (dig "metadata" "annotations" "configsync/token" $token $map) $token) -}}
@@ -29,21 +47,22 @@ existing
 {{- end }}
 {{- end }}
 
-{{- /* Takes (list $ STATE ANNOTATIONS). Helm's ownership metadata lets the release adopt the copy that a hook creates. */}}
+{{- /* Takes (list $ NAME STATE ANNOTATIONS). */}}
 {{- define "stateConfigMap" -}}
-{{- $root := first . }}
-{{- $annotations := merge (dict "configsync/token" $root.Values.initialClusterToken) (last .) -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "name" $root }}
-  namespace: {{ $root.Release.Namespace | quote }}
-  {{- if last . }}
-  {{- $_ := merge $annotations (dict "meta.helm.sh/release-name" $root.Release.Name "meta.helm.sh/release-namespace" $root.Release.Namespace) }}
-  labels: {app.kubernetes.io/managed-by: Helm}
-  {{- end }}
-  annotations: {{ toJson $annotations }}
-data: {CONFIGSYNC_INITIAL_CLUSTER_STATE: {{ index . 1 }}}
+  name: {{ index . 1 }}
+  namespace: {{ (first .).Release.Namespace | quote }}
+  annotations: {{ merge (dict "configsync/token" (first .).Values.initialClusterToken) (last .) | toJson }}
+data: {CONFIGSYNC_INITIAL_CLUSTER_STATE: {{ index . 2 }}}
+{{- end }}
+
+{{- /* A hook that deletes the bootstrap ConfigMap, by replacing it with one that Helm then removes. Takes (list $ HOOKS). */}}
+{{- define "endBootstrap" }}
+{{- $annotations := dict "helm.sh/hook" (last .) "helm.sh/hook-weight" "1" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
+---
+{{ include "stateConfigMap" (list (first .) (include "bootstrapMap" (first .)) "existing" $annotations) }}
 {{- end }}
 
 {{- /* Refuses a change of replicaCount that would leave pods unable to start. */}}

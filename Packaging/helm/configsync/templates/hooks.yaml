@@ -7,12 +7,19 @@
 {{- end }}
 
 {{- /*
-Once the cluster runs, a hook replaces the members' ConfigMap, so that they can't bootstrap again after losing all volumes.
-The list of ConfigMaps is an empty dict only if Helm isn't connected: `kubectl apply` would apply the hook too early.
+The release's own ConfigMap always says `existing`, because `helm rollback` and Flux's drift correction restore it. For the first
+start, a hook overrides it with a second ConfigMap, and another hook deletes that one once the cluster runs.
 */}}
-{{- if and (not .Values.onePod) (eq (include "clusterState" .) "new") (lookup "v1" "ConfigMap" .Release.Namespace "") }}
-{{- $hooks := "post-install,post-upgrade" }}
-{{- include "hookJob" (list . "wait" $hooks (concat (list "member" "wait" "--timeout" "30m") $members)) }}
+{{- if include "hasBootstrapHooks" . }}
+{{- $before := "pre-install,pre-upgrade" }}
+{{- $after := "post-install,post-upgrade" }}
+{{- if eq (include "clusterState" .) "new" }}
+{{- $annotations := dict "helm.sh/hook" $before "helm.sh/hook-weight" "1" "helm.sh/hook-delete-policy" "before-hook-creation" }}
 ---
-{{ include "stateConfigMap" (list . "existing" (dict "helm.sh/hook" $hooks "helm.sh/hook-weight" "1" "helm.sh/hook-delete-policy" "before-hook-creation")) }}
+{{ include "stateConfigMap" (list . (include "bootstrapMap" .) "new" $annotations) }}
+{{- include "hookJob" (list . "wait" $after (concat (list "member" "wait" "--timeout" "30m") $members)) }}
+{{- include "endBootstrap" (list . $after) }}
+{{- else if include "isBootstrapping" . }}
+{{- include "endBootstrap" (list . $before) }}
+{{- end }}
 {{- end }}

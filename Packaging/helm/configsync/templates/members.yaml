@@ -2,6 +2,7 @@
 {{- $snapshot := .Values.startFromSnapshot }}
 {{- include "checkSecurity" . }}
 {{- include "checkVolumes" . }}
+{{- $hasBootstrapHooks := not (empty (include "hasBootstrapHooks" .)) }}
 {{- $hasRun := and .Values.onePod .Values.run.config }}
 {{- $hasSink := and .Values.onePod .Values.sinks }}
 {{- $annotations := .Values.podAnnotations }}
@@ -26,7 +27,7 @@
 {{- $initContainers = .Values.run.initContainers | default list | concat $initContainers }}
 {{- end }}
 # The setting is not in the pods' template, since a change there would restart healthy members while one is missing.
-{{ include "stateConfigMap" (list . (include "clusterState" .) dict) }}
+{{ include "stateConfigMap" (list . (include "name" .) ($hasBootstrapHooks | ternary "existing" (include "clusterState" .)) dict) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -158,6 +159,9 @@ spec:
             {{- with .Values.extraEnvVars }}{{ include "items" . | trim | nindent 12 }}{{ end }}
           envFrom:
             - configMapRef: {name: {{ include "name" . }}}
+            {{- if $hasBootstrapHooks }}
+            - configMapRef: {name: {{ include "bootstrapMap" . }}, optional: true}
+            {{- end }}
             {{- with include "envFrom" .Values }}{{ trim . | nindent 12 }}{{ end }}
           ports:
             - {name: client, containerPort: 2379}
