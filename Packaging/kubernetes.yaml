@@ -409,8 +409,8 @@ spec:
                 - |
                   cd /snapshots
                   find . -maxdepth 1 -mmin +60 \( -name 'configsync-backup-*.part' -o -name '.configsync-*' \) -exec rm -r {} +
-                  configsync snapshot save "configsync-backup-$(date -u +%Y%m%dT%H%M%S.%3NZ).snapshot"
-                  printf '%s\n' configsync-backup-[0-9]*Z.snapshot | head -n -8 | xargs -r rm
+                  configsync snapshot save "configsync-backup-$(date -u +%Y%m%dT%H%M%S.%3NZ).configsync.snapshot"
+                  printf '%s\n' configsync-backup-[0-9]*Z.*snapshot | head -n -8 | xargs -r rm
               env:
                 - {name: CONFIGSYNC_ENDPOINTS, value: "https://configsync-0.configsync-headless.configsync.svc.cluster.local:2379,https://configsync-1.configsync-headless.configsync.svc.cluster.local:2379,https://configsync-2.configsync-headless.configsync.svc.cluster.local:2379"}
                 - {name: CONFIGSYNC_CACERT, value: /etc/configsync/user/ca.crt}

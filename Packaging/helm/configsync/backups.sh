@@ -5,11 +5,13 @@ umask 077
 
 usage() {
   cat >&2 <<'END'
-usage: backups.sh [-n NAMESPACE] [--context CONTEXT] [--name STATEFULSET] COMMAND
+usage: backups.sh [-n NAMESPACE] [--context CONTEXT] [--name STATEFULSET] [--force] COMMAND
 
   copy DIRECTORY     copy the snapshots that the directory lacks from the backup claim
   save-keys FILE     save the master key, the CAs and your own Secrets that the release mounts, for 'kubectl create -f FILE'
   restore SNAPSHOT   restore every member. First set startFromSnapshot.enabled and a new initialClusterToken
+
+  --force            restore even a snapshot that appears to be another cluster's
 END
   exit 2
 }
@@ -79,7 +81,7 @@ save_keys() { # FILE
   echo "saved ${names[*]} in $1. Keep it apart from the snapshots"
 }
 
-step() { kube exec -i "$1" -c restore -- bash /etc/configsync/restore/restore.sh "$2"; } # POD STEP
+step() { kube exec -i "$1" -c restore -- bash /etc/configsync/restore/restore.sh "${@:2}"; } # POD STEP [FLAG]
 is_waiting() { kube exec "$1" -c restore -- test -e /tmp/flags; }
 is_restored() { [ "$(field "pod/$1" '.status.initContainerStatuses[?(@.name=="restore")].state.terminated.exitCode')" = 0 ]; }
 is_observed() { [ "$(field "statefulset/$name" .status.observedGeneration)" = "$(field "statefulset/$name" .metadata.generation)" ]; }
@@ -118,9 +120,11 @@ restore() { # SNAPSHOT
       continue
     fi
     waiting+=("$pod")
-    step "$pod" load <"$1" || fail "$pod can't restore $1, and no data was changed. Try another snapshot." \
+    step "$pod" load ${force:+--force} <"$1" || fail "$pod can't restore $1, and no data was changed. Try another snapshot." \
       "To cancel, disable startFromSnapshot, and then run: kubectl delete pod ${waiting[*]}"
     echo "$pod has the snapshot"
+    # One check is enough, and a later one that failed would leave the cluster without a quorum.
+    force=true
   done
   ((${#waiting[@]})) || fail "nothing was restored: set a new initialClusterToken"
   for pod in "${waiting[@]}"; do
@@ -136,16 +140,22 @@ The members are starting. Any old data stays in member.before-* on their claims,
 END
 }
 
-name=configsync options=() patience=${PATIENCE:-600}
-while (($# > 2)); do
+name=configsync options=() words=() force='' patience=${PATIENCE:-600}
+while (($#)); do
   case $1 in
-    -n | --namespace | --context) options+=("$1" "$2") ;;
-    --name) name=$2 ;;
-    *) usage ;;
+    -n | --namespace | --context | --name)
+      (($# > 1)) || usage
+      if [ "$1" = --name ]; then name=$2; else options+=("$1" "$2"); fi
+      shift
+      ;;
+    --force) force=true ;;
+    -*) usage ;;
+    *) words+=("$1") ;;
   esac
-  shift 2
+  shift
 done
-(($# == 2)) || usage
+((${#words[@]} == 2)) || usage
+set -- "${words[@]}"
 case $1 in copy | save-keys | restore) ;; *) usage ;; esac
 kube get "statefulset/$name" >/dev/null \
   || fail "the release must be installed: name its StatefulSet with --name, and its namespace with -n"

@@ -37,8 +37,8 @@ spec:
                 - |
                   cd /snapshots
                   find . -maxdepth 1 -mmin +60 \( -name '{{ $name }}-*.part' -o -name '.configsync-*' \) -exec rm -r {} +
-                  configsync snapshot save "{{ $name }}-$(date -u +%Y%m%dT%H%M%S.%3NZ).snapshot"
-                  printf '%s\n' {{ $name }}-[0-9]*Z.snapshot | head -n -{{ int $backups.cronjob.snapshotHistoryLimit }} | xargs -r rm
+                  configsync snapshot save "{{ $name }}-$(date -u +%Y%m%dT%H%M%S.%3NZ).{{ .Release.Namespace }}.snapshot"
+                  printf '%s\n' {{ $name }}-[0-9]*Z.*snapshot | head -n -{{ int $backups.cronjob.snapshotHistoryLimit }} | xargs -r rm
               env: {{- include "client" . | nindent 16 }}
                 - {name: CONFIGSYNC_BACKUP_MAX_AGE, value: {{ $backups.cronjob.maxAge | default "26h" | quote }}}
                 {{- with $backups.cronjob.extraEnvVars }}{{ include "items" . | trim | nindent 16 }}{{ end }}

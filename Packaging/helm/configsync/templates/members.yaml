@@ -80,11 +80,26 @@ spec:
           args: {{- include "founding" . | nindent 12 }}
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            {{- $sources := list }}
+            {{- range (include "runFile" . | fromYaml).sources }}{{ $sources = .name | default "default" | append $sources }}{{ end }}
+            - {name: RELEASE_SOURCES, value: {{ join "\n" $sources | quote }}}
+            {{- if $files.encryption }}
+            - {name: CONFIGSYNC_ENCRYPTION_CONFIG, value: /etc/configsync/encryption/encryption.yaml}
+            {{- end }}
+            {{- /* A master key in Vault or KMS needs the member's credentials. */}}
+            {{- with .Values.extraEnvVars }}{{ include "items" . | trim | nindent 12 }}{{ end }}
+          {{- with include "envFrom" .Values }}
+          envFrom: {{- trim . | nindent 12 }}
+          {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/configsync}
             - {name: restore, mountPath: /etc/configsync/restore}
             - {name: tmp, mountPath: /tmp}
+            {{- if $files.encryption }}
+            - {name: encryption, mountPath: /etc/configsync/encryption}
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ include "items" . | trim | nindent 12 }}{{ end }}
       {{- else if $snapshot.enabled }}
         - name: restore
           {{- include "container" . | nindent 10 }}
