@@ -197,6 +197,7 @@ kubernetes: setup build ## Run the chart under a real control plane. FORMER=BINA
 	@FROM=$(FROM) FORMER='$(abspath $(FORMER))' Scripts/scenario.sh Install/control-plane
 	@FORMER='$(abspath $(FORMER))' Scripts/scenario.sh Install/chart-secrets
 	@Scripts/scenario.sh Install/production-preset
+	@Scripts/scenario.sh Install/chart-recovery
 	@CONTROL_PLANE=1 Scripts/manual.py $(DEBUG_BINARY) Documentation/operate/kubernetes.md
 	@CONTROL_PLANE=1 Scripts/manual.py $(DEBUG_BINARY) Documentation/services/configmaps.md
 
