@@ -85,6 +85,9 @@ class Pod:
             if claim["deletionTimestamp"]:
                 raise APIError(f"{name} is being deleted")
             directory = home / "claims" / str(claim["uid"])
+            # `helm --wait` waits until claims are bound.
+            path = f"{self.namespace}/persistentvolumeclaims/{name}/status"
+            api.call("PATCH", path, {"status": {"phase": "Bound"}})
         elif name := volume["secret"]["secretName"]:
             files = self.data("secrets", name)
         elif name := volume["configMap"]["name"]:
