@@ -24,6 +24,14 @@ struct LayerStacks: Sendable {
     files(beside: name) { stack, position in stack[(position + 1)...] }
   }
 
+  /// Returns true if a file is in a layer that others override, even if none has a file of its name yet.
+  func hasDefaults(in name: String) -> Bool {
+    guard let own: String = directories.directory(of: name) else {
+      return !files(above: name).isEmpty
+    }
+    return settings.layers.contains { $0.layers.contains { $0.directory == own } }
+  }
+
   /// Returns the files of a layer's directory that are merged with a file, which itself may be missing.
   func files(in directory: String, mergedWith name: String) -> [String] {
     let rules = PublishingRules(settings: settings)

@@ -56,7 +56,7 @@ struct OrphanedOverrides {
     var gained: [String: Set<String>] = [:]
     for difference in new.tree.differences(from: old.tree) {
       guard let name: String = new.layerName(ofPath: difference.path),
-        !stacks.files(above: name).isEmpty, let after: FileOutline = new.outline(of: name)
+        stacks.hasDefaults(in: name), let after: FileOutline = new.outline(of: name)
       else { continue }
       let index = PathIndex(of: [after, old.outline(of: name) ?? .empty])
       for node in index.nodes.indices.dropFirst() where index.nodes[node].files == [0] {
