@@ -15,7 +15,7 @@ struct AccessReviewTests {
 
   @Test(arguments: [
     ("/app/db", true), ("/app/db/*", true), ("'/app/db/ '", true), ("/app/db/", false),
-    ("/app/db/host", false), ("/locks/", false), ("/app/d", false),
+    ("/app/db/host", false), ("/app/d", false),
   ])
   func aFolderWithoutItsSlashIsNamed(prefix: String, isWarned: Bool) {
     let found = warnings([
@@ -26,6 +26,16 @@ struct AccessReviewTests {
     #expect(
       found
         == (isWarned ? ["access.yaml:3 to grant a prefix, add a trailing slash: '/app/db/'"] : []))
+  }
+
+  @Test(arguments: [("read", 1), ("readwrite", 0)])
+  func aPrefixWithoutKeysIsNamedUnlessClientsFillIt(access: String, count: Int) {
+    let found: [String] = warnings([
+      "app.yaml": "db: {host: h}\n",
+      "access.yaml":
+        "apiVersion: configsync/v1\nroles:\n  a: [{prefix: /locks/, access: \(access)}]\n",
+    ])
+    #expect(found.count == count && found.allSatisfy { $0.contains("write the prefix in full") })
   }
 
   @Test func settingsInAnotherFolderAreNamed() {

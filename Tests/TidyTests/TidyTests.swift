@@ -155,7 +155,7 @@ import Testing
       "Foundation", "GitSource", "Identity", "Jsonnet", "Logging", "Reconciler", "Server",
       "CProcess", "Encryption", "KeyServices", "Sealing", "ServiceLifecycle", "Sidecar", "Importer",
       "BugReport", "Console", "MemberConsole", "UnixSignals", "Records", "StoreModel",
-      "Relay", "ServerSettings",
+      "Relay", "ServerSettings", "HostNetwork",
     ],
     "Console": [
       "Checkout", "Operations",

@@ -247,8 +247,8 @@ def check_connections() -> None:
     # The answer to HEAD has no body, and requests that come together are answered in their order.
     raw = connect()
     raw.sendall(
-        b"HEAD /version HTTP/1.1\r\nhost: x\r\n\r\nGET /version HTTP/1.1\r\nhost: x\r\n\r\n"
-        b"GET /livez HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n"
+        b"HEAD /version HTTP/1.1\r\nhost: localhost\r\n\r\nGET /version HTTP/1.1\r\nhost: localhost\r\n\r\n"
+        b"GET /livez HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n"
     )
     answers = b""
     while part := raw.recv(65536):
@@ -258,7 +258,9 @@ def check_connections() -> None:
     # If a client leaves, the member has to end its watch and the request that waits behind it.
     for _ in range(3):
         raw = connect()
-        raw.sendall(b"POST /v3/watch HTTP/1.1\r\nhost: x\r\ncontent-length: 2\r\n\r\n{}" * 2)
+        raw.sendall(
+            b"POST /v3/watch HTTP/1.1\r\nhost: localhost\r\ncontent-length: 2\r\n\r\n{}" * 2
+        )
         raw.close()
 
 
@@ -269,13 +271,15 @@ def check_requests_of_browsers_and_proxies() -> None:
     body = json.dumps({"key": encoded("g4"), "value": encoded("four")}).encode()
     raw = connect()
     raw.sendall(
-        b"POST /v3/kv/put HTTP/1.1\r\nhost: x\r\nexpect: 100-continue\r\n"
+        b"POST /v3/kv/put HTTP/1.1\r\nhost: localhost\r\nexpect: 100-continue\r\n"
         b"content-length: %d\r\n\r\n" % len(body)
     )
     assert raw.recv(65536) == b"HTTP/1.1 100 Continue\r\n\r\n"
     raw.sendall(body)
     assert raw.recv(65536).startswith(b"HTTP/1.1 200 ")
-    raw.sendall(b"GET http://other.example/health?serializable=true HTTP/1.1\r\nhost: x\r\n\r\n")
+    raw.sendall(
+        b"GET http://other.example/health?serializable=true HTTP/1.1\r\nhost: localhost\r\n\r\n"
+    )
     assert raw.recv(65536).endswith(b'{"health":"true","reason":""}')
     raw.close()
 
@@ -290,7 +294,7 @@ class WebSocket:
     def __init__(self, path: str, headers: str = "") -> None:
         self.socket = connect()
         self.socket.sendall(
-            f"GET {path} HTTP/1.1\r\nhost: x\r\nconnection: Upgrade\r\nupgrade: websocket\r\n"
+            f"GET {path} HTTP/1.1\r\nhost: localhost\r\nconnection: Upgrade\r\nupgrade: websocket\r\n"
             "sec-websocket-version: 13\r\nsec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
             f"{headers}\r\n".encode()
         )
