@@ -28,6 +28,12 @@ struct FetchFailureTests {
     #expect(error.description.contains(cause), "\(error)")
   }
 
+  @Test(arguments: [("fatal: write error", true), ("remote: fatal: write error", false)])
+  func aFullDiskIsTheMirrorsUnlessTheServerReportsIt(line: String, isLocal: Bool) {
+    let error: GitError? = FetchFailure.fullDisk(line + ": No space left on device\n", in: "/m")
+    #expect((error?.description ?? "").hasPrefix("can't write to the mirror in /m: No") == isLocal)
+  }
+
   @Test(arguments: [(true, "refuses the password"), (false, "use --git-password-file")])
   func aPromptMeansARejectionOnlyIfAPasswordWasSent(sentPassword: Bool, cause: String) throws {
     let remote = try #require(try GitRemote("https://x/y.git"))

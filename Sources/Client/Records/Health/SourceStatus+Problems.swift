@@ -200,7 +200,7 @@ extension StateRecord {
     case .stale:
       found = (
         .stale,
-        "check the repository or the secret store that the error names, and the reconciler's access to it; the reconciler retries automatically"
+        PresenceRecord.fetchFix
       )
     case .stopped: found = (.stopped, "resolve the error; the reconciler retries at each poll")
     case .drifted:
@@ -219,8 +219,7 @@ extension StateRecord {
 
 extension PresenceRecord {
   fileprivate static let fetchFix: String =
-    "check the repository's URL, branch and credentials, and the reconciler's access to it; "
-    + "the reconciler retries automatically"
+    "check the repository, secret store or mirror directory that the error names; the reconciler retries automatically"
 
   /// Returns the problems of this reconciler of a source.
   ///

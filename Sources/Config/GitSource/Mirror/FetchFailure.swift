@@ -66,6 +66,20 @@ enum FetchFailure {
     }
   }
 
+  /// Returns the error for a fetch that has failed on this machine's disk; nil if it has another cause.
+  static func fullDisk(_ text: String, in folder: String) -> GitError? {
+    let own: [Substring] = text.split(whereSeparator: \.isNewline).filter {
+      !$0.hasPrefix("remote: ")
+    }
+    return ["No space left on device", "Disk quota exceeded"].first { sign in
+      own.contains { $0.contains(sign) }
+    }.map {
+      .failed(
+        operation: "write to the mirror in \(folder)",
+        reason: "\($0); free some space, or choose another --mirror-dir")
+    }
+  }
+
   static func error(
     _ text: String, _ names: [String], _ remote: GitRemote, sentPassword: Bool = false
   ) -> GitError {

@@ -86,9 +86,10 @@ extension GitMirror {
       )
     }
     guard outcome.code == 0 else {
-      throw FetchFailure.error(
-        outcome.errorText, names, remote,
-        sentPassword: credentials.passwordFile != nil || client.appToken != nil)
+      throw FetchFailure.fullDisk(outcome.errorText, in: folder)
+        ?? FetchFailure.error(
+          outcome.errorText, names, remote,
+          sentPassword: credentials.passwordFile != nil || client.appToken != nil)
     }
   }
 
