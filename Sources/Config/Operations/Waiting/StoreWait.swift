@@ -28,6 +28,8 @@ package final class StoreWait: Sendable {
     var checkout: FollowedCheckout??
     /// The number of looks, by the label of a source; the current cluster has the empty one.
     var looks: [String: Int] = [:]
+    /// The commit that each source had when it was first found to be behind.
+    var firstHeads: [String: String] = [:]
   }
 
   /// The number of the look that searches far back, since a commit that stays unknown may have shared a revision long ago.
@@ -207,8 +209,17 @@ package final class StoreWait: Sendable {
     if status.reconciler == nil {
       return ", and has no reconciler, so run '\(status.scope.applyCommand(for: status.name))'"
     }
-    return position == nil && lastPoll ?? "" > startTime
-      ? ". Check that the commit is pushed to \(branch)"
+    if position == nil, lastPoll ?? "" > startTime {
+      return ". Check that the commit is pushed to \(branch)"
+    }
+    let head: String = status.head?.commit.text ?? ""
+    let hasMoved: Bool = memory.withLock { memory in
+      if memory.firstHeads[status.name] == nil { memory.firstHeads[status.name] = head }
+      return memory.firstHeads[status.name] != head
+    }
+    // It may be working through commits that it has fetched.
+    return hasMoved
+      ? ""
       : ", and waits for its next poll; 'configsync sync --source \(status.name)' polls at once"
   }
 
