@@ -46,6 +46,6 @@ import Testing
     #expect(plain.byteCount == "/a/x22/b/ylong enough".utf8.count)
     let referring: Compilation = compile(
       Self.tree(["a.yaml": "x: ${/b/y}\n", "b.yaml": "y: long enough\n"]), cache: cache)
-    #expect(referring.keySpace != nil && referring.byteCount == nil)
+    #expect(try #require(referring.byteCount) >= "/a/xlong enough/b/ylong enough".utf8.count)
   }
 }

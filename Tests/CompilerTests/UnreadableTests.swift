@@ -44,6 +44,9 @@ struct UnreadableTests {
     ])
   func whatCantBeReadIsReadAgain(path: String) {
     let (disk, cache) = (Disk(), CompileCache())
+    var files: [String: String] = files
+    // A process reads each version of the settings only once.
+    files["configsync.yaml"]? += "# \(path)\n"
     disk.damaged.withLock { $0 = path }
     let first = compile(disk.tree(files), cache: cache)
     #expect(first.keySpace == nil && first.unknown?.code == .fileUnreadable)

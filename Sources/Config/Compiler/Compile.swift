@@ -17,7 +17,7 @@ public struct Compilation: Sendable {
   public var rollbackSearch: RollbackSearch?
   /// True if the mistakes in the secrets that the commit adds refuse it. Only the reconciler can find those.
   var refusesMistakes: Bool = false
-  /// An upper bound of the size of all keys and values; nil if they must be counted, as with references.
+  /// An upper bound of the size of all keys and values; nil if they must be counted.
   var byteCount: Int?
   /// The keys that could be determined despite errors. They must never be published.
   package var partialKeys: KeySpace?
@@ -56,7 +56,7 @@ public struct Compilation: Sendable {
     /// The compiler looked at every file. It did not parse again what the cache knows.
     case whole
     /// The compiler started from the result for an earlier tree and compiled only this many units:
-    /// the changed ones and those that depend on them. A unit is a file, or a namespace with its
+    /// the changed ones and those that depend on them. A unit is a file, or a document with its
     /// layers.
     case units(Int)
   }
@@ -93,7 +93,14 @@ private func compile(
   _ tree: SourceTree, after history: CommitHistory, for only: KeyFilter, _ cache: CompileCache
 ) -> Compilation {
   let deadline = JsonnetDeadline()
-  var compilation = compileValues(tree, cache, by: deadline)
+  let early = EarlyPolicies()
+  defer { early.wait() }
+  var compilation: Compilation = compileValues(tree, cache, by: deadline) { keys, settings in
+    guard !settings.policies.isEmpty else { return }
+    early.start(
+      PolicyStage(tree, settings, cache: cache, by: deadline), on: keys, of: tree,
+      after: try? history.tree(1))
+  }
   compilation.settings.only = only
   guard let keySpace = compilation.keySpace else {
     // An error about a value must not quote one that was a secret until now.
@@ -114,6 +121,7 @@ private func compile(
     settings.looksBack || own.count == 0 || !only.unmatchedEntries(in: own).isEmpty
     || CommitSize.isExceeded(by: own, atMost: compilation.byteCount)
   let last = history.last(before: tree, looksBack: looksBack, cache, by: JsonnetDeadline())
+  let policies = PolicyStage(tree, settings, cache: cache, by: deadline, after: early)
   switch last {
   case .unknown(let reason):
     compilation.diagnostics.append(
@@ -122,9 +130,9 @@ private func compile(
         "can't check policies, owners and prune limits, because the previous state is "
           + "unknown: \(reason)",
         hint: "if this is a shallow clone, fetch the earlier commits with 'git fetch --deepen 50'"))
-  case .nothing: compilation.check(keySpace, in: tree, after: nil, history, cache, deadline)
+  case .nothing: compilation.check(keySpace, in: tree, after: nil, history, cache, policies)
   case .known(let last):
-    compilation.check(keySpace, in: tree, after: last, history, cache, deadline)
+    compilation.check(keySpace, in: tree, after: last, history, cache, policies)
   }
   if looksBack {
     compilation.diagnostics += CommitSize.findings(
@@ -149,12 +157,15 @@ public func compileValues(
     .restricted(to: cache.only, cache: cache.unfiltered)
 }
 
+/// - Parameter willCheckSchemas: see `TreeCompiler`. It is called only for the first tree of a cache.
 func compileValues(
-  _ tree: SourceTree, _ cache: CompileCache, by deadline: JsonnetDeadline
+  _ tree: SourceTree, _ cache: CompileCache, by deadline: JsonnetDeadline,
+  willCheckSchemas: ((KeySpace, Settings) -> Void)? = nil
 ) -> Compilation {
   let cache: CompileCache = cache.unfiltered
   defer { cache.flush() }
-  if let state = cache.state(before: tree) {
+  let earlier: CompiledState? = cache.state(before: tree)
+  if let state: CompiledState = earlier {
     var compiler = IncrementalCompiler(state, tree, cache, by: deadline)
     if let next = compiler.compile() {
       cache.remember(next)
@@ -164,6 +175,7 @@ func compileValues(
     }
   }
   var compiler = TreeCompiler(tree: tree, cache: cache, deadline: deadline)
+  if earlier == nil { compiler.willCheckSchemas = willCheckSchemas }
   let compilation = compiler.compile()
   if let state = compiler.state { cache.remember(state) }
   return compilation
@@ -215,9 +227,8 @@ extension Compilation {
   /// Adds the findings of owners, limits of deletions, and policies.
   fileprivate mutating func check(
     _ keySpace: KeySpace, in tree: SourceTree, after last: CommitHistory.Published?,
-    _ history: CommitHistory, _ cache: CompileCache, _ deadline: JsonnetDeadline
+    _ history: CommitHistory, _ cache: CompileCache, _ policies: PolicyStage
   ) {
-    let policies = PolicyStage(tree, settings, cache: cache, by: deadline)
     let own: KeySpace = cache.keys(of: keySpace, matching: settings.only)
     let live: CommitHistory.Published? = last?.restricted(to: settings.only, cache: cache)
     var search: RollbackSearch? { live.flatMap { RollbackSearch(from: $0, to: own) } }

@@ -17,6 +17,8 @@ struct TreeCompiler {
   var trialRule: Settings.FileRule?
   /// True if the compilation fills `resolvedDocuments`, as it also does with a `trialRule`.
   var resolvesDocuments: Bool = false
+  /// Is called with keys that have no error so far, before schemas check them.
+  var willCheckSchemas: ((KeySpace, Settings) -> Void)?
   /// The merged and resolved documents that have a schema.
   private(set) var resolvedDocuments: [Document] = []
   private var jsonnet: [PublishedFile] = []
@@ -59,8 +61,7 @@ struct TreeCompiler {
       return Compilation(
         settings: settings, keySpace: nil, diagnostics: diagnostics.sortedByPlace(), fileCount: 0)
     }
-    let compiler = UnitCompiler(
-      tree, settings, cache, by: deadline, keySpaceBytes: keySpaceBytes)
+    let compiler = UnitCompiler(tree, settings, cache, by: deadline)
     var merger = KeyMerger()
     if compileFiles(compiler, into: &merger) {
       compileLayers(compiler, into: &merger)
@@ -85,6 +86,9 @@ struct TreeCompiler {
     var schemas = SchemaStage(SchemaShelf(tree, cache), cache, formats: settings.enforcedFormats)
     var resolver = ReferenceResolver(merged, settings, gaps: gaps)
     let resolved = isComplete ? resolver.resolve() : merged
+    if !diagnostics.hasErrors, resolver.diagnostics.isEmpty {
+      willCheckSchemas?(KeySpace(items: resolved.items), settings)
+    }
     checkDocuments(&schemas, &resolver, isComplete: isComplete)
     diagnostics += resolver.diagnostics + (schemas.shelf.knownIdentifiers?.unread ?? [])
     let flags: [Diagnostic] = FlagStage(settings).diagnostics(
@@ -105,9 +109,8 @@ struct TreeCompiler {
       settings: settings, keySpace: isValid ? KeySpace(items: resolved.items) : nil,
       diagnostics: diagnostics.withoutQuotedSecrets.sortedByPlace(), fileCount: fileCount,
       deferredChecks: units.flatMap { $0.unit.checks.flatMap(\.deferred) })
-    if resolver.reads.isEmpty {
-      compilation.byteCount = bytes - merged.items.count * CompilerLimits.keyOverheadBytes
-    }
+    compilation.byteCount =
+      bytes + resolver.bytesMade - merged.items.count * CompilerLimits.keyOverheadBytes
     if !isValid {
       compilation.partialKeys = KeySpace(items: resolved.items)
       compilation.mayLackKeys = diagnostics.contains(where: \.hidesAnyKey)
@@ -205,6 +208,7 @@ struct TreeCompiler {
     }
     units.reserveCapacity(files.count)
     var layers: [ComposedFiles.File] = []
+    var parts: [(file: LayerFiles.File, directory: String)] = []
     for (file, outcome) in zip(files, outcomes) {
       switch outcome {
       case .file(let unit, let found):
@@ -214,13 +218,14 @@ struct TreeCompiler {
         units.append((CompiledUnit.name(ofFile: file.file.path), unit))
       case .part(let parsed, let directory):
         report(parsed.diagnostics.filter { $0.severity == .error }, in: file)
-        layered.update(file, parsed, in: directory)
+        parts.append(((file, parsed), directory))
       case .composed(let parsed):
         report(parsed.diagnostics.filter { $0.severity == .error }, in: file)
         layers.append((file, parsed))
       case nil: break
       }
     }
+    layered = LayerFiles(parts, compiler.settings)
     composed = ComposedFiles(layers, compiler.settings)
     return true
   }
@@ -241,62 +246,49 @@ struct TreeCompiler {
           + "in total",
         hint: "use fewer namespaces, or fewer files in their layers")
     }
-    let budget = KeySpaceBudget(
-      bytes: keySpaceBytes - bytes, keys: settings.maximumKeys - merger.count)
-    // The files are parsed, so nothing evaluates Jsonnet.
-    nonisolated(unsafe) let shared: UnitCompiler = compiler
-    let compile: @Sendable (Settings.NamespaceLayers) -> (CompiledUnit, [Diagnostic]) = {
-      [layered] namespace in
-      var errors: [Diagnostic] = []
-      let unit: CompiledUnit = shared.compile(namespace, layered, &errors)
-      budget.take(unit)
-      return (unit, errors)
+    for layer in settings.layers.flatMap(compiler.missingLayers) {
+      diagnostics.append(
+        Diagnostic(
+          .configInvalid, at: layer.span, "the layer '\(layer.directory)' has no files",
+          hint: "layers are directories under the root of the configuration"))
     }
-    let prepared = settings.layers.inParallel { budget.isExceeded ? nil : compile($0) }
-    var found: [Diagnostic] = []
-    for (namespace, result) in zip(settings.layers, prepared) {
-      for layer in compiler.missingLayers(of: namespace) {
-        diagnostics.append(
-          Diagnostic(
-            .configInvalid, at: layer.span, "the layer '\(layer.directory)' has no files",
-            hint: "layers are directories under the root of the configuration"))
-      }
-      // `checkCount` reports too many keys. Compiling further namespaces would only add more.
-      guard merger.count <= settings.maximumKeys else { break }
-      let (unit, errors) = result ?? compile(namespace)
-      found += errors
-      merger.add(unit.items)
-      units.append((CompiledUnit.name(ofNamespace: namespace.namespace), unit))
-      bytes += unit.bytes
-      guard bytes <= keySpaceBytes else {
-        reportTooManyBytes()
-        break
-      }
+    compile(settings.layers.flatMap(layered.documents), named: \.unit, settings, into: &merger) {
+      [layered, keySpaceBytes] in
+      layered.compile($0, settings, byteLimit: keySpaceBytes, &$1) ?? CompiledUnit()
     }
-    diagnostics += found.uniqueByPlace()
   }
 
   private mutating func compileCompositions(_ settings: Settings, into merger: inout KeyMerger) {
     diagnostics += composed.plan.errors.uniqueByPlace()
+    compile(composed.plan.documents, named: \.unit, settings, into: &merger) { [composed] in
+      composed.compile($0, settings, &$1)
+    }
+  }
+
+  /// Compiles merged documents on all processors, until their keys exceed a limit. `checkCount` reports too many keys.
+  private mutating func compile<Merged: Sendable>(
+    _ documents: [Merged], named name: (Merged) -> ConfigPath, _ settings: Settings,
+    into merger: inout KeyMerger,
+    _ makeUnit: @escaping @Sendable (Merged, inout [Diagnostic]) -> CompiledUnit
+  ) {
     guard merger.count <= settings.maximumKeys, bytes <= keySpaceBytes else { return }
     let budget = KeySpaceBudget(
       bytes: keySpaceBytes - bytes, keys: settings.maximumKeys - merger.count)
-    let compile: @Sendable (ComposedDocument) -> (unit: CompiledUnit, errors: [Diagnostic]) = {
-      [composed] document in
+    let compile: @Sendable (Merged) -> (unit: CompiledUnit, errors: [Diagnostic]) = { document in
       var errors: [Diagnostic] = []
-      let unit: CompiledUnit = composed.compile(document, settings, &errors)
+      let unit: CompiledUnit = makeUnit(document, &errors)
       budget.take(unit)
       return (unit, errors)
     }
-    let prepared = composed.plan.documents.inParallel { budget.isExceeded ? nil : compile($0) }
+    let prepared = documents.inParallel { budget.isExceeded ? nil : compile($0) }
     var found: [Diagnostic] = []
     // Timing decides which documents were skipped, so the limits are applied again, in order.
-    for (document, result) in zip(composed.plan.documents, prepared)
+    for (document, result) in zip(documents, prepared)
     where merger.count <= settings.maximumKeys && bytes <= keySpaceBytes {
       let (unit, errors) = result ?? compile(document)
       found += errors
       merger.add(unit.items)
-      units.append((document.unit, unit))
+      units.append((name(document), unit))
       bytes += unit.bytes
       if bytes > keySpaceBytes { reportTooManyBytes() }
     }

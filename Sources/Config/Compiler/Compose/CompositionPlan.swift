@@ -15,8 +15,8 @@ struct ComposedDocument: Sendable {
 
   var environment: String? { Self.environmentPlaceholders.compactMap { row.values[$0] }.first }
 
-  /// The name of its unit. No namespace has a slash.
-  var unit: ConfigPath { CompiledUnit.name(ofNamespace: "/" + name) }
+  /// The name of its unit. No namespace begins with a slash.
+  var unit: ConfigPath { CompiledUnit.name(ofDocument: "/" + name) }
 
   /// The path by which a rule under `files` gives the document a schema.
   var rulePath: String { name + ".yaml" }

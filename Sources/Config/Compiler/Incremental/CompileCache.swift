@@ -134,8 +134,8 @@ public final class CompileCache: Sendable {
   /// For each content of a file its `$id`, or the fact that it has none.
   private let identifiers = CacheTable<Identified, Identified, SchemaIdentifiers.Found>()
   private let programs = CacheTable<ConfigPath, JsonnetStage.Key, JsonnetStage.Memory>()
-  /// The latest evaluation of each policy.
-  let policies = CacheTable<ConfigPath, JsonnetStage.Key, PolicyEvaluation>()
+  /// The evaluations of each policy, the latest last.
+  let policies = CacheTable<ConfigPath, JsonnetStage.Key, [PolicyEvaluation]>()
 
   private let storage: (any CompileStorage)?
   let purpose: Purpose
@@ -178,6 +178,17 @@ public final class CompileCache: Sendable {
   }
 
   func flush() { storage?.flush() }
+
+  /// Returns true if an earlier process has found a statement to be true, and has stored that.
+  package func hasStored(_ statement: String) -> Bool {
+    unfiltered.storage?.value(for: Array(statement.utf8)) != nil
+  }
+
+  /// - Parameter statement: names everything that it depends on, besides the build of the program.
+  package func store(_ statement: String) {
+    unfiltered.storage?.store([1], for: Array(statement.utf8))
+    unfiltered.flush()
+  }
 
   func jsonnet(_ key: JsonnetStage.Key) -> JsonnetStage.Memory? {
     if let known = programs.find(key.path, of: key) { return known }

@@ -26,14 +26,10 @@ struct CompiledState: Sendable {
   var bytes: Int
 
   var compilation: Compilation {
-    let diagnostics = schemas.diagnostics.sortedByPlace()
-    let hasDeferred: Bool = schemas.deferredCount > 0
-    return Compilation(
-      settings: settings, keySpace: KeySpace(items: keys.items), diagnostics: diagnostics,
-      fileCount: fileCount,
-      deferredChecks: hasDeferred ? units.flatMap { $0.value.checks.flatMap(\.deferred) } : [],
-      byteCount: links.units.isEmpty
-        ? bytes - keys.items.count * CompilerLimits.keyOverheadBytes : nil)
+    Compilation(
+      settings: settings, keySpace: KeySpace(items: keys.items), diagnostics: schemas.diagnostics,
+      fileCount: fileCount, deferredChecks: schemas.deferredChecks,
+      byteCount: bytes + resolvedBytes - keys.items.count * CompilerLimits.keyOverheadBytes)
   }
 }
 
@@ -108,15 +104,13 @@ struct SchemaUses: Sendable {
   /// The `$id` of each schema; nil until a schema is looked for by its `$id`.
   var identifiers: SchemaIdentifiers?
   private(set) var steps = 0
-  private(set) var deferredCount: Int = 0
+  /// The checks that need secrets, by unit; a unit without any is left out.
+  private var deferred: SortedMap<ConfigPath, [DeferredCheck]> = SortedMap([])
+  private(set) var deferredChecks: [DeferredCheck] = []
+  /// All warnings and notes, each once, sorted by place.
+  private(set) var diagnostics: [Diagnostic] = []
 
   var all: [LoadedSchema] { uses.values.map(\.schema) }
-
-  /// All warnings and notes, each once, sorted by place.
-  var diagnostics: [Diagnostic] {
-    (uses.values.flatMap(\.schema.diagnostics) + remarks.flatMap(\.value))
-      .sortedByPlace().uniqueFindings()
-  }
 
   /// Replaces the checks and findings of some units.
   mutating func update(_ changes: [(name: ConfigPath, old: CompiledUnit?, new: CompiledUnit?)]) {
@@ -126,16 +120,31 @@ struct SchemaUses: Sendable {
     for change in changes {
       for check in change.new?.checks ?? [] { count(check, by: 1) }
     }
-    remarks = remarks.applying(
-      changes.map { change in
-        let found = change.new.map { $0.remarks + $0.checks.flatMap(\.diagnostics) } ?? []
-        return (change.name, found.isEmpty ? nil : found)
-      })
+    let edits: [(key: ConfigPath, value: [Diagnostic]?)] = changes.compactMap { change in
+      let found: [Diagnostic] =
+        change.new.map { $0.remarks + $0.checks.flatMap(\.diagnostics) } ?? []
+      return found == remarks[change.name] ?? [] ? nil : (change.name, found.isEmpty ? nil : found)
+    }
+    let hasSchemaRemarks: Bool = changes.lazy.flatMap { [$0.old, $0.new] }.contains { unit in
+      unit?.checks.contains { $0.schemas.contains { !$0.diagnostics.isEmpty } } == true
+    }
+    if !edits.isEmpty || hasSchemaRemarks {
+      remarks = remarks.applying(edits)
+      diagnostics = (uses.values.flatMap(\.schema.diagnostics) + remarks.flatMap(\.value))
+        .sortedByPlace().uniqueFindings()
+    }
+    let checks: [(key: ConfigPath, value: [DeferredCheck]?)] = changes.compactMap { change in
+      let found: [DeferredCheck] = change.new?.checks.flatMap(\.deferred) ?? []
+      if found.isEmpty { return deferred[change.name] == nil ? nil : (change.name, nil) }
+      return (change.name, found)
+    }
+    guard !checks.isEmpty else { return }
+    deferred = deferred.applying(checks)
+    deferredChecks = deferred.flatMap(\.value)
   }
 
   private mutating func count(_ check: DocumentCheck, by one: Int) {
     steps += one * check.steps
-    deferredCount += one * check.deferred.count
     for schema in check.schemas {
       let old = uses[schema.path]?.count ?? 0
       uses[schema.path] = old + one > 0 ? Use(schema: schema, count: old + one) : nil

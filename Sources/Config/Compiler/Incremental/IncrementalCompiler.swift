@@ -21,8 +21,8 @@ struct IncrementalCompiler {
   private var next: CompiledState
   /// Units that were compiled or checked again; nil for a unit that is gone.
   private var changed: [ConfigPath: CompiledUnit?] = [:]
-  /// Directories of layers and namespaces in which a file has changed.
-  private var directories: Set<ConfigPath> = []
+  /// The stems of the changed files, by their directory under `layers`.
+  private var stems: [ConfigPath: Set<ConfigPath>] = [:]
   /// The indices of the composed documents in which a file has changed.
   private var documents: Set<Int> = []
 
@@ -124,8 +124,7 @@ struct IncrementalCompiler {
     } else if let old {
       if old.isJsonnet { noteJsonnet(nil, at: difference.path) }
       if let directory = compiler.directory(of: old) {
-        next.layered.remove(old, from: directory)
-        directories.insert(ConfigPath(escaped: directory))
+        update(old, nil, in: directory)
       } else {
         try set(nil, CompiledUnit.name(ofFile: difference.path))
       }
@@ -166,27 +165,31 @@ struct IncrementalCompiler {
       documents.formUnion(next.composed.update(file, parsed))
     case .part(let parsed, let directory):
       try require(!parsed.diagnostics.hasErrors)
-      next.layered.update(file, parsed, in: directory)
-      directories.insert(ConfigPath(escaped: directory))
+      update(file, parsed, in: directory)
     }
   }
 
   // MARK: - Layers
+
+  private mutating func update(_ file: PublishedFile, _ parsed: ParsedFile?, in directory: String) {
+    let stem: ConfigPath = next.layered.update(file, parsed, in: directory)
+    stems[ConfigPath(escaped: directory), default: []].insert(stem)
+  }
 
   private mutating func compileLayers() throws {
     guard !state.settings.layers.isEmpty else { return }
     try require(next.layered.uses(by: state.settings.layers) <= CompilerLimits.layeredFiles)
     for namespace in state.settings.layers {
       try require(compiler.missingLayers(of: namespace).isEmpty)
-      let isTouched = namespace.directories.contains {
-        directories.contains(ConfigPath(escaped: $0))
+      let touched = Set(namespace.directories.flatMap { stems[ConfigPath(escaped: $0)] ?? [] })
+      for stem in touched.sorted() {
+        let document = LayeredDocument(namespace: namespace, stem: stem)
+        var errors: [Diagnostic] = []
+        let unit: CompiledUnit? = next.layered.compile(
+          document, state.settings, byteLimit: CompilerLimits.keySpaceBytes, &errors)
+        try require(errors.isEmpty)
+        try set(unit, document.unit)
       }
-      guard isTouched else { continue }
-      var found: [Diagnostic] = []
-      let unit = compiler.compile(namespace, next.layered, &found)
-      try require(found.isEmpty)
-      let name = CompiledUnit.name(ofNamespace: namespace.namespace)
-      try set(unit, name)
     }
   }
 

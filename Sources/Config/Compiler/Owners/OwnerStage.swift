@@ -79,6 +79,8 @@ struct OwnerStage {
   private let last: CommitHistory.Published?
   private let owners: OwnerTable
   private let attribution: Attribution
+  /// True if configsync.yaml and access.yaml are those of the commit before.
+  private let keepsRules: Bool
   private(set) var diagnostics: [Diagnostic] = []
 
   /// - Parameter author: the author or signer of the compiled commit.
@@ -92,11 +94,16 @@ struct OwnerStage {
     owners = last?.settings.owners ?? settings.owners
     attribution = Attribution(of: tree, by: author, after: last, cache: cache)
     attribution.authorship = authorship
+    keepsRules =
+      last != nil
+      && [Settings.fileName, Settings.accessFileName].allSatisfy {
+        TreeChange.isSame(last?.tree.file(at: $0), tree.file(at: $0))
+      }
   }
 
   /// Reports the changes of `owners`, `onCall`, `bots` and access.yaml that their authors may not make.
   mutating func checkRules() {
-    guard !owners.isEmpty else { return }
+    guard !owners.isEmpty, !keepsRules else { return }
     checkOwners()
     checkGroup(\.onCall, named: "onCall")
     checkGroup(\.bots, named: "bots")
@@ -155,12 +162,12 @@ struct OwnerStage {
     }
     if let last, !uses.isEmpty { checkSecrets(uses, after: last.keySpace) }
     let ruling: Settings = last?.settings ?? settings
-    let relaxed: OwnerTable = owners.indexed(by: ruling.identity)
     for change in diff.changes
     where !settings.delegated.contains(change.key) && settings.only.contains(change.key) {
       // An entry in another spelling counts if it is more specific.
       let entries: [Owners] = [
-        owners.owners(of: change.key), relaxed.owners(of: ruling.identity(of: change.key)),
+        owners.owners(of: change.key),
+        ruling.relaxedOwners.owners(of: ruling.identity(of: change.key)),
       ].compactMap(\.self)
       guard
         let entry = entries.max(by: {
@@ -244,12 +251,13 @@ struct OwnerStage {
     let rights: AccessRights = AccessRights(settings.access)
     // For each refused commit, the identities and prefixes whose access has changed since.
     var changedLater: [Int: Set<[ExactText]>] = [:]
+    let entries: [(folder: ConfigPath, owners: Owners)] = owners.entries
     for change in rights.differences(from: AccessRights(last?.settings.access)) {
       let prefix: ExactText = AccessNames.keys(ofSecretless: change.prefix) ?? change.prefix
       let folder = ConfigPath(key: prefix.description).folder
       var concerned = owners.owners(of: folder).map { [$0] } ?? []
       if change.prefix.isFolder {
-        concerned += owners.entries.filter { $0.folder.isInside(folder) }.map(\.owners)
+        concerned += entries.filter { $0.folder.isInside(folder) }.map(\.owners)
       }
       let authors: [Contributor] = attribution.contributors(to: Settings.accessFileName) {
         index, earlier in

@@ -3,6 +3,9 @@ import Jsonnet
 
 /// The result of a policy, with the inputs that it depends on besides the policy's own file.
 struct PolicyEvaluation: Sendable {
+  /// The most that are kept for one policy. Each pull request is tried on the same base, with several merge methods.
+  static let keptPerPolicy: Int = 4
+
   let arguments: PolicyArguments
   /// The returned value, with the files that were imported.
   let memory: JsonnetStage.Memory
@@ -66,7 +69,7 @@ struct PolicyArguments: Sendable {
 }
 
 extension KeySpace {
-  fileprivate func hasValues(of other: KeySpace) -> Bool {
+  func hasValues(of other: KeySpace) -> Bool {
     var isSame: Bool = count == other.count
     if isSame { items.differences(from: other.items) { isSame = isSame && $2.hasValue(of: $1) } }
     return isSame

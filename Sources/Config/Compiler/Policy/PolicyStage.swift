@@ -5,7 +5,7 @@ import Jsonnet
 ///
 /// A policy is a Jsonnet function of the new and the previous key space. It returns a list of
 /// findings.
-struct PolicyStage {
+struct PolicyStage: Sendable {
   private let tree: SourceTree
   private let settings: Settings
   private(set) var diagnostics: [Diagnostic] = []
@@ -14,17 +14,37 @@ struct PolicyStage {
 
   private let cache: CompileCache
   private let deadline: JsonnetDeadline
+  private let early: EarlyPolicies?
 
-  init(_ tree: SourceTree, _ settings: Settings, cache: CompileCache, by deadline: JsonnetDeadline)
-  {
+  init(
+    _ tree: SourceTree, _ settings: Settings, cache: CompileCache, by deadline: JsonnetDeadline,
+    after early: EarlyPolicies? = nil
+  ) {
+    self.early = early
     self.cache = cache
     self.deadline = deadline
     self.tree = tree
     self.settings = settings
   }
 
+  /// True if every policy declares its keys.
+  var readsOnlyDeclaredKeys: Bool {
+    var stage: PolicyStage = self
+    let sources = JsonnetSources(tree)
+    return stage.policies().allSatisfy { !Self.declaration(in: $0, sources).isAll }
+  }
+
+  private static func declaration(in file: SourceTree.File, _ sources: JsonnetSources)
+    -> DeclaredKeys
+  {
+    // The evaluation reports a file that can't be read.
+    var unread: [Diagnostic] = []
+    return DeclaredKeys(in: SourceText(file: file.path, bytes: sources.read(file, &unread) ?? []))
+  }
+
   /// Returns the diagnostics of all policies; see `check`.
   func findings(_ config: KeySpace, previous: KeySpace) -> [Diagnostic] {
+    if let known: [Diagnostic] = early?.diagnostics(of: config, after: previous) { return known }
     var stage: PolicyStage = self
     stage.check(config, previous: previous)
     return stage.diagnostics
@@ -38,10 +58,7 @@ struct PolicyStage {
   mutating func check(_ config: KeySpace, previous: KeySpace) {
     let sources = JsonnetSources(tree, library: PolicyLibrary())
     for file in policies() {
-      // The evaluation reports a file that can't be read.
-      var unread: [Diagnostic] = []
-      let bytes: [UInt8] = sources.read(file, &unread) ?? []
-      let declared = DeclaredKeys(in: SourceText(file: file.path, bytes: bytes))
+      let declared: DeclaredKeys = Self.declaration(in: file, sources)
       guard declared.errors.isEmpty else {
         diagnostics += declared.errors
         continue
@@ -50,13 +67,13 @@ struct PolicyStage {
       let key: JsonnetStage.Key? = file.objectID.map {
         JsonnetStage.Key(path: path, objectID: $0, namespace: .bareRoot, source: settings.name)
       }
-      let earlier: PolicyEvaluation? = key.flatMap { cache.policies.find(path, of: $0) }
+      var earlier: [PolicyEvaluation] = key.flatMap { cache.policies.find(path, of: $0) } ?? []
       let arguments = PolicyArguments(
-        config: config, previous: previous, declared: declared, after: earlier?.arguments)
+        config: config, previous: previous, declared: declared, after: earlier.last?.arguments)
       diagnostics += declared.warnings(given: arguments.config)
-      var memory: JsonnetStage.Memory? = earlier.flatMap {
-        arguments.hasValues(of: $0.arguments) && sources.isCurrent($0.memory) ? $0.memory : nil
-      }
+      var memory: JsonnetStage.Memory? = earlier.lastIndex {
+        arguments.hasValues(of: $0.arguments) && sources.isCurrent($0.memory)
+      }.map { earlier.remove(at: $0).memory }
       var imports: [ConfigPath] = memory?.imports.values.compactMap(\.self) ?? []
       if let memory {
         read(memory.value, of: file.path, config)
@@ -68,7 +85,8 @@ struct PolicyStage {
       }
       guard let key, let memory else { continue }
       cache.policies.insert(
-        PolicyEvaluation(arguments: arguments, memory: memory), for: path, of: key)
+        earlier.suffix(PolicyEvaluation.keptPerPolicy - 1)
+          + [PolicyEvaluation(arguments: arguments, memory: memory)], for: path, of: key)
     }
   }
 

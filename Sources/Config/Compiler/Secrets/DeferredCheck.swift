@@ -2,7 +2,9 @@ public import ConfigModel
 import JSONSchema
 
 /// A check of a document by a schema that needs the values of its secrets.
-public struct DeferredCheck: Sendable {
+///
+/// Later commits share the instance while the document and its schema stay the same.
+public final class DeferredCheck: Sendable {
   let program: SchemaProgram
   /// The document's value, with its secrets closed.
   public let value: ConfigValue
@@ -11,6 +13,18 @@ public struct DeferredCheck: Sendable {
   let schemaFiles: [ConfigPath: String?]
   let enforcement: NamedSchema.Enforcement
   let formats: FormatSet
+
+  init(
+    program: SchemaProgram, value: ConfigValue, document: Document,
+    schemaFiles: [ConfigPath: String?], enforcement: NamedSchema.Enforcement, formats: FormatSet
+  ) {
+    self.program = program
+    self.value = value
+    self.document = document
+    self.schemaFiles = schemaFiles
+    self.enforcement = enforcement
+    self.formats = formats
+  }
 
   /// The inputs of a check, without their places.
   public struct Identity: Hashable, Sendable {
@@ -45,5 +59,14 @@ public struct DeferredCheck: Sendable {
         hidden.hint = nil
         return hidden
       }
+  }
+}
+
+extension Compilation {
+  /// Returns true if the same checks and limits apply to the secrets of both.
+  package func opensSecrets(like other: Compilation) -> Bool {
+    deferredChecks.elementsEqual(other.deferredChecks, by: ===)
+      && settings.maximumValueBytes == other.settings.maximumValueBytes
+      && settings.allowedCiphertext == other.settings.allowedCiphertext
   }
 }

@@ -91,6 +91,8 @@ public struct Settings: Sendable {
   /// Patterns of policies, relative to configsync.yaml.
   var policies: [(pattern: Glob, span: SourceSpan)] = []
   var owners = OwnerTable()
+  /// The owners by the `identity` of their prefixes; empty if no key has another spelling.
+  var relaxedOwners: OwnerTable = OwnerTable()
   /// The people who may restore previously live values of keys that they don't own.
   var onCall: Set<MailAddress> = []
   /// The authors whose pull requests pass the checks on the condition that an owner merges them.

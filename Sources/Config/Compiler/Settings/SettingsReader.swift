@@ -16,7 +16,6 @@ struct SettingsReader {
     guard let file = tree.file(at: Settings.fileName) else {
       return Settings()
     }
-    var reader = SettingsReader()
     guard file.kind == .file else {
       diagnostics.append(
         Diagnostic(
@@ -24,12 +23,17 @@ struct SettingsReader {
       )
       return Settings()
     }
-    defer { diagnostics += reader.diagnostics }
-    guard let (value, _) = FileParser.parse(file, .yaml, &reader.diagnostics),
-      !reader.diagnostics.hasErrors
-    else { return Settings() }
-    reader.read(value)
-    return reader.settings
+    let result: SettingsCache.Result = SettingsCache.result(for: file) {
+      var reader = SettingsReader()
+      if let (value, _) = FileParser.parse(file, .yaml, &reader.diagnostics),
+        !reader.diagnostics.hasErrors
+      {
+        reader.read(value)
+      }
+      return (reader.settings, reader.diagnostics)
+    }
+    diagnostics += result.diagnostics
+    return result.settings
   }
 
   mutating func invalid(_ span: SourceSpan, _ message: String, hint: String? = nil) {
@@ -55,6 +59,9 @@ struct SettingsReader {
     for member in members where !["prefix", "encode"].contains(member.key) { read(member) }
     checkOwners()
     checkProtected()
+    if settings.compositions.contains(where: { $0.convention == .spring }) {
+      settings.relaxedOwners = settings.owners.indexed(by: settings.identity)
+    }
   }
 
   private mutating func read(_ member: ConfigValue.Member) {

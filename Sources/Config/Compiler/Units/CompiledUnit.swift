@@ -1,6 +1,6 @@
 import ConfigModel
 
-/// The part of a tree that is compiled alone: a file, or a namespace with its layers.
+/// The part of a tree that is compiled alone: a file, or a document with its layers.
 struct CompiledUnit: Sendable {
   private(set) var items: [CompiledItem] = []
   /// The documents that schemas are to check.
@@ -56,10 +56,8 @@ struct CompiledUnit: Sendable {
   /// Returns the name of a file's unit, which is its path.
   static func name(ofFile path: String) -> ConfigPath { ConfigPath(escaped: path) }
 
-  /// Returns the name of a namespace's unit. It begins with a NUL, which no path holds.
-  static func name(ofNamespace namespace: String) -> ConfigPath {
-    ConfigPath(escaped: "\0" + namespace)
-  }
+  /// Returns the name of a merged document's unit. It begins with a NUL, which no path holds.
+  static func name(ofDocument name: String) -> ConfigPath { ConfigPath(escaped: "\0" + name) }
 }
 
 /// A document with the schemas that are to check it.

@@ -11,14 +11,10 @@ struct UnitCompiler {
   private let rules: PublishingRules
   private let directories: LayerDirectories
   private let converted: ConvertedFiles
-  /// Limit for the bytes of all keys and values together.
-  private let keySpaceBytes: Int
 
   init(
-    _ tree: SourceTree, _ settings: Settings, _ cache: CompileCache, by deadline: JsonnetDeadline,
-    keySpaceBytes: Int = CompilerLimits.keySpaceBytes
+    _ tree: SourceTree, _ settings: Settings, _ cache: CompileCache, by deadline: JsonnetDeadline
   ) {
-    self.keySpaceBytes = keySpaceBytes
     self.tree = tree
     self.settings = settings
     self.cache = cache
@@ -208,70 +204,5 @@ struct UnitCompiler {
   /// Returns the layers of a namespace of which the tree has no files.
   func missingLayers(of namespace: Settings.NamespaceLayers) -> [Settings.Layer] {
     namespace.layers.filter { !directories.isThere($0.directory, in: tree, settings) }
-  }
-
-  /// Compiles a namespace with its layers. Stops after the document that exceeds `keySpaceBytes`.
-  func compile(
-    _ namespace: Settings.NamespaceLayers, _ files: LayerFiles, _ diagnostics: inout [Diagnostic]
-  ) -> CompiledUnit {
-    var joined = LayeredNamespace(namespace.namespace, settings)
-    var unit = CompiledUnit()
-    for directory in namespace.directories {
-      joined.add(files[directory], of: directory)
-      for file in files[directory] {
-        unit.remarks += file.parsed.diagnostics.filter { $0.severity != .error }
-      }
-    }
-    for document in joined.documents(&diagnostics) {
-      let compiled = Flattener.flatten(document, settings)
-      diagnostics += compiled.diagnostics
-      unit.remarks += compiled.warnings
-      unit.add(compiled.items.sortedByPath(), document.needsCheck ? CheckedDocument(document) : nil)
-      if unit.bytes > keySpaceBytes { break }
-    }
-    return unit
-  }
-}
-
-/// The files of layers, and of the namespaces above them, by directory.
-struct LayerFiles: Sendable {
-  /// The files of each directory, sorted by path.
-  private var byDirectory: [ConfigPath: [(file: PublishedFile, parsed: ParsedFile)]] = [:]
-
-  var isEmpty: Bool { byDirectory.isEmpty }
-
-  subscript(_ directory: String) -> [(file: PublishedFile, parsed: ParsedFile)] {
-    byDirectory[ConfigPath(escaped: directory)] ?? []
-  }
-
-  func count(in directory: String) -> Int { self[directory].count }
-
-  /// Adds a file, or replaces the one with the same path.
-  mutating func update(_ file: PublishedFile, _ parsed: ParsedFile, in directory: String) {
-    let path = ConfigPath(escaped: file.file.path)
-    var files = byDirectory.removeValue(forKey: ConfigPath(escaped: directory)) ?? []
-    // Searches from the end, since files mostly come in order.
-    let place = files.lastIndex { ConfigPath(escaped: $0.file.file.path) <= path }
-    if let place, ConfigPath(escaped: files[place].file.file.path) == path {
-      files[place] = (file, parsed)
-    } else {
-      files.insert((file, parsed), at: place.map { $0 + 1 } ?? 0)
-    }
-    byDirectory[ConfigPath(escaped: directory)] = files
-  }
-
-  mutating func remove(_ file: PublishedFile, from directory: String) {
-    let path = ConfigPath(escaped: file.file.path)
-    byDirectory[ConfigPath(escaped: directory)]?.removeAll {
-      ConfigPath(escaped: $0.file.file.path) == path
-    }
-    if count(in: directory) == 0 { byDirectory[ConfigPath(escaped: directory)] = nil }
-  }
-
-  /// Returns the number of files that the namespaces use. A file counts once for each namespace.
-  func uses(by namespaces: [Settings.NamespaceLayers]) -> Int {
-    namespaces.reduce(0) { sum, namespace in
-      sum + namespace.directories.reduce(0) { $0 + count(in: $1) }
-    }
   }
 }

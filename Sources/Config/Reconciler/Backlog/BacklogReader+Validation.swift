@@ -171,7 +171,8 @@ extension BacklogReader {
     guard let keys: KeySpace = verdict.compilation.keySpace else { return nil }
     let missing: [LiveRollback] = try await missing(chain.rollbacks, in: facts.commit, keys: keys)
     let state = PublishedState(missing.applied(to: keys), verdict.compilation.settings)
-    let isChanged: Bool = await settingsFile(of: facts.commit) != settingsFile(of: chain.base)
+    let isChanged: Bool = await !TreeChange.isSame(
+      settingsFile(of: facts.commit), settingsFile(of: chain.base))
     return PendingRevision(
       facts: facts, members: [facts], verdict: verdict, base: chain.base, state: state,
       changes: chain.base == nil ? [] : state.changes(since: chain.state),
@@ -189,10 +190,10 @@ extension BacklogReader {
     return try await inputs.files.keys(of: LiveFiles(base).adding(claim.change))
   }
 
-  /// Returns the bytes of a commit's configsync.yaml; nil if there is none, or if it can't be read.
-  private func settingsFile(of commit: CommitID?) async -> [UInt8]? {
+  /// Returns a commit's configsync.yaml; nil if there is none, or if it can't be read.
+  private func settingsFile(of commit: CommitID?) async -> SourceTree.File? {
     guard let commit else { return nil }
-    return try? await inputs.source.tree(of: commit).file(at: Settings.fileName)?.bytes()
+    return try? await inputs.source.tree(of: commit).file(at: Settings.fileName)
   }
 }
 
