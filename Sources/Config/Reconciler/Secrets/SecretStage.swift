@@ -42,6 +42,10 @@ package struct SecretStage: Sendable {
   private var keySpace = KeySpace.empty
   private var templates: [ConfigPath: SecretTemplate] = [:]
   private var results: [Secret: Result<OpenedSecret, SecretFailure>] = [:]
+  /// The last result; nil once `templates` or `results` have changed.
+  private var last: (compilation: Compilation, opened: OpenedKeys)?
+  /// The checks of the last commit that its secrets have passed.
+  private var passed: [ObjectIdentifier: DeferredCheck] = [:]
   /// The uptime from which the store's secrets are to be compared again; nil if nothing but a commit changes them.
   var nextLook: Duration?
   /// See `CommitRecord.secretRepository`. It counts beside the source's name, unless `access` names a repository.
@@ -51,9 +55,11 @@ package struct SecretStage: Sendable {
 
   /// Forgets the results that may be others in the next run: failures, and secrets of other stores.
   mutating func endRun() {
+    let count: Int = results.count
     results = results.filter {
       if case .success(let opened) = $0.value { opened.version == nil } else { false }
     }
+    if results.count < count { (last, passed) = (nil, [:]) }
   }
 
   /// The results of the last `open` that another key or another state of an external store could
@@ -74,13 +80,24 @@ package struct SecretStage: Sendable {
 
   /// Opens the secrets of a valid commit, and completes the checks of its schemas.
   ///
-  /// - Complexity: O(*s* log *s*) in the keys with secrets, plus the changes since the last call.
+  /// - Complexity: O(*s* log *s*) in the keys with secrets if a document with one has changed since the last call.
   package mutating func open(_ compilation: Compilation, of source: String) async -> OpenedKeys {
     let next = compilation.keySpace ?? .empty
     next.items.differences(from: keySpace.items) { path, before, after in
-      if before?.secret != nil || after?.secret != nil { templates[path] = after?.secret }
+      guard before?.secret?.value != after?.secret?.value else { return }
+      templates[path] = after?.secret
+      last = nil
     }
     keySpace = next
+    if let last, compilation.opensSecrets(like: last.compilation) { return last.opened }
+    let opened: OpenedKeys = await openTemplates(compilation, of: source)
+    last = (compilation, opened)
+    return opened
+  }
+
+  private mutating func openTemplates(_ compilation: Compilation, of source: String) async
+    -> OpenedKeys
+  {
     let sorted = templates.sorted { $0.key < $1.key }
     await fetch(sorted.flatMap { $0.value.value.secrets.map(\.secret) }, of: source)
     let (broken, mistakes) = brokenRules(compilation.deferredChecks)
@@ -152,18 +169,25 @@ package struct SecretStage: Sendable {
 
   /// Returns the errors of the documents that break their schemas, by each secret in them, and the mistakes of each
   /// secret itself.
-  private func brokenRules(_ checks: [DeferredCheck]) -> (
+  private mutating func brokenRules(_ checks: [DeferredCheck]) -> (
     errors: [Secret: [Diagnostic]], mistakes: [Secret: [Diagnostic]]
   ) {
     var broken: [Secret: [Diagnostic]] = [:]
     var mistakes: [Secret: [Diagnostic]] = [:]
+    let known: [ObjectIdentifier: DeferredCheck] = passed
+    passed = [:]
     for check in checks {
+      guard known[ObjectIdentifier(check)] == nil else {
+        passed[ObjectIdentifier(check)] = check
+        continue
+      }
       var bytesLeft = SecretStage.openedBytes
       // A secret that does not open stays closed here, and is reported for its key.
-      let found: [Diagnostic] = check.violations(
-        in: check.value.replacingSecrets {
-          (try? content(of: $0, at: $1, &bytesLeft)) ?? .secret($0)
-        })
+      let filled: ConfigValue = check.value.replacingSecrets {
+        (try? content(of: $0, at: $1, &bytesLeft)) ?? .secret($0)
+      }
+      let found: [Diagnostic] = check.violations(in: filled)
+      if found.isEmpty, !filled.hasSecret { passed[ObjectIdentifier(check)] = check }
       let errors: [Diagnostic] = found.filter { $0.severity == .error }
       for (secret, span) in check.value.secrets {
         if !errors.isEmpty { broken[secret] = errors }
