@@ -63,6 +63,9 @@ enum PipelineTemplates {
         if: github.event.pull_request.state != 'closed'
     """
 
+  /// With it, `validate` neither parses the files nor replays the base again.
+  private static let runnerCache: String = #"--cache-dir "$RUNNER_TEMP/configsync-cache""#
+
   static let gitHubWorkflow: String = #"""
     # Validates each pull request and shows what it would change. Needs no access to the cluster.
     # Say where to get the binary in .ci/configsync.pin.
@@ -84,7 +87,7 @@ enum PipelineTemplates {
     \#(actionsSetup)
           - name: Plan
             run: |
-              configsync plan --base "${QUEUE_BASE:-HEAD^1}^0" -o markdown > "$RUNNER_TEMP/plan.md" || [ $? -eq 1 ]
+              configsync plan --base "${QUEUE_BASE:-HEAD^1}^0" \#(runnerCache) -o markdown > "$RUNNER_TEMP/plan.md" || [ $? -eq 1 ]
               cat "$RUNNER_TEMP/plan.md" >> "$GITHUB_STEP_SUMMARY"
           # A fork's token is read-only.
           - name: Comment
@@ -93,7 +96,7 @@ enum PipelineTemplates {
             env:
               CONFIGSYNC_FORGE_TOKEN: ${{ github.token }}
             run: configsync comment "$RUNNER_TEMP/plan.md"
-          - run: configsync validate --rev HEAD --base "${QUEUE_BASE:-HEAD^1}^0" -o github
+          - run: configsync validate --rev HEAD --base "${QUEUE_BASE:-HEAD^1}^0" \#(runnerCache) -o github
           - run: configsync test --rev HEAD
 
     """#
@@ -116,7 +119,7 @@ enum PipelineTemplates {
     \#(actionsSetup.replacing("checkout@v5", with: "checkout@v4"))
           - name: Plan
             run: |
-              configsync plan --base \#(baseBranch) -o markdown > "$RUNNER_TEMP/plan.md" || [ $? -eq 1 ]
+              configsync plan --base \#(baseBranch) \#(runnerCache) -o markdown > "$RUNNER_TEMP/plan.md" || [ $? -eq 1 ]
               cat "$RUNNER_TEMP/plan.md"
           # A fork's token is read-only.
           - name: Comment
@@ -124,7 +127,7 @@ enum PipelineTemplates {
             env:
               CONFIGSYNC_FORGE_TOKEN: ${{ github.token }}
             run: configsync comment "$RUNNER_TEMP/plan.md"
-          - run: configsync validate --rev HEAD --base \#(baseBranch)
+          - run: configsync validate --rev HEAD --base \#(baseBranch) \#(runnerCache)
           - run: configsync test --rev HEAD
 
     """#
@@ -164,6 +167,7 @@ enum PipelineTemplates {
         - if [ -z "${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-}" ] && [ "${CI_PROJECT_ID:-}" = "${CI_MERGE_REQUEST_PROJECT_ID:-}" ]; then fetch=true; else fetch=false; fi
         - if $fetch && git fetch -q origin "refs/heads/${CI_MERGE_REQUEST_TARGET_BRANCH_NAME:-}"; then base=FETCH_HEAD; fi
         - if [ "${CI_MERGE_REQUEST_EVENT_TYPE:-}" = merge_train ] && git rev-parse -q --verify HEAD^2; then base=HEAD^1; fi
+        - export CONFIGSYNC_CACHE_DIR="$(mktemp -d)"
         - configsync plan --base "$base" -o markdown > plan.md || [ $? -eq 1 ]
         - configsync comment plan.md || echo "See plan.md in the job's artifacts."
         - configsync validate --rev HEAD --base "$base" -o codequality > findings.json || [ $? -eq 1 ]

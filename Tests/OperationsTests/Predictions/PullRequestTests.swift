@@ -5,6 +5,7 @@ import GitSource
 import Operations
 import Reconciler
 import RecordModel
+import Synchronization
 import TestSupport
 import Testing
 
@@ -44,6 +45,37 @@ import Testing
     #expect(
       try await verdict(in: shop).hasPrefix(
         passes ? "success: no changes" : "failure: blocked by \(typo.short) by bo: config/db.yaml"))
+  }
+
+  /// Keeps everything, as `--cache-dir` does between the commands of a pipeline.
+  private final class Storage: CompileStorage {
+    let values: Mutex<[[UInt8]: [UInt8]]> = Mutex([:])
+
+    func value(for key: [UInt8]) -> [UInt8]? { values.withLock { $0[key] } }
+    func store(_ value: [UInt8], for key: [UInt8]) { values.withLock { $0[key] = value } }
+    func flush() {}
+  }
+
+  @Test(arguments: [("ann", true), ("dan", false)])
+  func aPipelineReplaysItsBaseOnceIfThatIsLive(author: String, isLive: Bool) async throws {
+    let shop: Workshop = try await start(Self.owned)
+    try await shop.ship("db/a", "earlier")
+    try await shop.ship("db/a", "later", by: author)
+    try shop.git.run("switch", "-qc", "topic")
+    try shop.write("web/a", "new")
+    try shop.commit("Update")
+    let storage = Storage()
+    func isValid() async throws -> Bool {
+      try await !JudgedTree(
+        of: "topic", in: shop.repository(), since: "main", CompileCache(storage: storage)
+      ).compilation.diagnostics.hasErrors
+    }
+    #expect(try await isValid() == isLive)
+    // A second replay would parse this version of the file, and store it again.
+    let earlier: [UInt8] = Array("earlier".utf8)
+    storage.values.withLock { $0 = $0.filter { !$0.value.contains(earlier) } }
+    #expect(try await isValid() == isLive)
+    #expect(storage.values.withLock { $0.values.contains { $0.contains(earlier) } } != isLive)
   }
 
   @Test func onlyTheBotsOwnCommitsAreLeftToAnOwner() async throws {

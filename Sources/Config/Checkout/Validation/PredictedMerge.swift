@@ -78,13 +78,30 @@ package struct PredictedMerge: Sendable {
     } else if isStated, compileValues(tree, cache: cache).keySpace != nil {
       live = LiveFiles(self.base)
     } else {
-      try await deriveLiveFiles(hasOwners: readSettings(tree)?.hasOwners == true)
+      try await deriveLiveFiles(from: tree, in: repository, trusting: signers)
     }
   }
 
-  private mutating func deriveLiveFiles(hasOwners: Bool) async throws {
+  /// Replays the base. With `--cache-dir`, a pipeline's later commands reuse the result.
+  private mutating func deriveLiveFiles(
+    from tree: SourceTree, in repository: GitRepository, trusting signers: TrustedSigners
+  ) async throws {
     isDerived = true
-    live = try await review.liveFiles(at: base, before: source.tree(of: tip), isThorough: hasOwners)
+    let hasOwners: Bool = readSettings(tree)?.hasOwners == true
+    // Trusted keys and the end of a shallow clone can change between two commands.
+    let isReproducible: Bool =
+      try signers.isEmpty && review.cache.only.isAll && tree.hasSettings
+      && repository.shallowCommits().isEmpty
+    let statement: String? =
+      isReproducible ? "live \(base.text) \(repository.directory.prefix)" : nil
+    if statement.map(review.cache.hasStored) == true {
+      live = LiveFiles(base)
+    } else {
+      live = try await review.liveFiles(
+        at: base, before: source.tree(of: tip), isThorough: hasOwners)
+      // A refusal may be due to a busy machine, so it is never stored.
+      if let statement, live == LiveFiles(base) { review.cache.store(statement) }
+    }
     guard hasOwners else { return }
     let depth: Int = CommitReview.thoroughDepths[0]
     hasUncheckedHistory =
