@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterator
 
 import command_targets
 import commit_targets
+import daily_targets
 import layer_targets
 import policy_targets
 import store_targets
@@ -30,6 +31,7 @@ PARTS: dict[str, Callable[[argparse.Namespace], Iterator[Row]]] = {
     "startup": command_targets.startup,
     "validate": command_targets.validation,
     "layers": layer_targets.layers,
+    "daily": daily_targets.daily,
     "policy": policy_targets.policy,
     "compile": commit_targets.compilation,
     "memory": store_targets.memory,
