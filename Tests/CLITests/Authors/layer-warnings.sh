@@ -38,7 +38,8 @@ echo 'size: 4' >base/mail.yaml && commit
 check_all 0 'valid: '
 : >"$work/commands.log"
 says 1 "1 changed" configsync plan --base main
-says 1 '' grep warning "$work/commands.log"
+prints_exactly "configsync: warning: to be squashed, the pull request must have '[allow-prune]' in its title" \
+  grep warning "$work/commands.log"
 
 # Each pull request is flagged against a main that has moved, unless it gives its consent.
 flags() { # DIAGNOSTIC [EXIT_CODE_WITH_CONSENT]
@@ -58,7 +59,8 @@ says 1 '[key.orphaned]' configsync validate --strict --rev HEAD --base main
 sed -i s/timeout/deadline/ staging/db.yaml && commit
 says 0 '' configsync validate --strict --rev HEAD --base main
 
-git switch --quiet main && mkdir large && echo 'size: 50' >large/queue.yaml
+# Without the second file, removing the layer would be a rollback.
+git switch --quiet main && mkdir large && echo 'size: 50' >large/queue.yaml && echo 'size: 4' >base/mail.yaml
 sed -i 's/\[base\]/[base, large]/' configsync.yaml
 echo 'files: [{match: "*/cache.yaml", schema: .cache.json}]' >>configsync.yaml
 echo '{"properties": {"size": {"type": "integer"}}}' >.cache.json && commit

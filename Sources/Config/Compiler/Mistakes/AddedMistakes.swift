@@ -49,8 +49,10 @@ struct AddedMistakes {
     func isHarmful(_ mistake: Diagnostic) -> Bool {
       guard mistake.mistake != nil else { return false }
       // A stricter schema changes no key, so only the owner of the key matters.
-      if let key: ConfigPath = mistake.key {
-        return only.contains(key) || only.overlaps(prefix: key.inside)
+      if let key: ConfigPath = mistake.key { return concernsSource(key) }
+      // The default may have moved to another document, which leaves that of the override as it is.
+      if mistake.code == .keyOrphaned, !changes.isEmpty {
+        return only.isAll || documents.of(mistake.span.file).contains(where: concernsSource)
       }
       let isAboutSchema: Bool = mistake.code.waiver == nil && mistake.code != .schemaPublishes
       // A number in an import reaches the keys of its program.
@@ -128,9 +130,12 @@ struct AddedMistakes {
     guard !before.isEmpty, !after.isEmpty else { return true }
     let isRename: Bool = new.tree.file(at: origin) == nil || old.tree.file(at: file) == nil
     return before.contains { document in
-      (only.contains(document) || only.overlaps(prefix: document.inside))
-        && (isRename || after.contains(where: document.overlaps))
+      concernsSource(document) && (isRename || after.contains(where: document.overlaps))
     }
+  }
+
+  private func concernsSource(_ path: ConfigPath) -> Bool {
+    only.contains(path) || only.overlaps(prefix: path.inside)
   }
 
   /// Returns the test of whether a file may have caused a change of the source's keys.
