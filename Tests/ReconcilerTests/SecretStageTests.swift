@@ -16,8 +16,8 @@ import Testing
     "c/a.yaml": [
       "k: !from file:a\n", "n: 1\nk: !from file:a\n", "k: !from file:b\n",
     ],
-    "c/b.yaml": ["k: ${/a/k}\n", "k: !from file:b\n", "n: 1\n"],
-    "c/c.yaml": ["n: 1\n", "n: 2\n"],
+    "c/b.yaml": ["k: ${/a/k}\n", "k: !from file:b\n", "k: ${/c/n}${/a/k}\n"],
+    "c/c.yaml": ["n: \u{e9}\n", "n: e\u{301}\n"],
   ]
 
   private static func describe(_ opened: OpenedKeys) -> [String] {

@@ -84,7 +84,10 @@ package struct SecretStage: Sendable {
   package mutating func open(_ compilation: Compilation, of source: String) async -> OpenedKeys {
     let next = compilation.keySpace ?? .empty
     next.items.differences(from: keySpace.items) { path, before, after in
-      guard before?.secret?.value != after?.secret?.value else { return }
+      // Templates compare the bytes, and their values the places.
+      guard before?.secret != after?.secret || before?.secret?.value != after?.secret?.value else {
+        return
+      }
       templates[path] = after?.secret
       last = nil
     }
