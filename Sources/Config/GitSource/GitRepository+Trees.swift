@@ -51,9 +51,9 @@ extension GitRepository {
       (entriesLeft, bytesLeft) = (limits.entries, limits.pathBytes)
     }
 
-    mutating func take(_ entries: [Entry], under folder: String) throws(GitError) {
-      entriesLeft -= entries.count
-      bytesLeft -= entries.reduce(entries.count * folder.utf8.count) { $0 + $1.name.utf8.count }
+    mutating func take(_ tree: TreeObject, under folder: String) throws(GitError) {
+      entriesLeft -= tree.count
+      bytesLeft -= tree.count * folder.utf8.count + tree.nameBytes
       guard entriesLeft >= 0, bytesLeft >= 0 else {
         throw .failed(
           operation: "read \(folder)",
@@ -224,10 +224,18 @@ extension GitRepository {
   ) throws(GitError) {
     guard old != new else { return }
     try checkDepth(depth, folder)
-    let before: [Entry] = if let old { try entries(of: old, in: repository) } else { [] }
-    let after: [Entry] = if let new { try entries(of: new, in: repository) } else { [] }
-    try budgets.old.take(before, under: folder)
-    try budgets.new.take(after, under: folder)
+    let first: TreeObject? = if let old { try TreeObject(old, in: repository) } else { nil }
+    let second: TreeObject? = if let new { try TreeObject(new, in: repository) } else { nil }
+    if let first { try budgets.old.take(first, under: folder) }
+    if let second { try budgets.new.take(second, under: folder) }
+    if let first, let edits = second?.edits(since: first) {
+      for (previous, entry) in edits {
+        try report(previous, entry, under: folder, depth: depth, in: repository, &budgets, &changes)
+      }
+      return
+    }
+    let before: [Entry] = try first?.entries() ?? []
+    let after: [Entry] = try second?.entries() ?? []
     // `ConfigPath` compares bytes, while `String` takes canonically equivalent names for equal.
     var left = Dictionary(
       before.map { (ConfigPath(escaped: $0.name), $0) }, uniquingKeysWith: { first, _ in first })
@@ -279,59 +287,14 @@ extension GitRepository {
     _ budget: inout TreeBudget, _ visit: (String, Entry) -> Void
   ) throws(GitError) {
     try checkDepth(depth, folder)
-    let entries = try entries(of: tree, in: repository)
-    try budget.take(entries, under: folder)
-    for entry in entries {
+    let object = try TreeObject(tree, in: repository)
+    try budget.take(object, under: folder)
+    for entry in try object.entries() {
       let path = folder + entry.name
       if entry.kind == .folder {
         try walk(entry.id, under: path + "/", depth: depth + 1, in: repository, &budget, visit)
       } else {
         visit(path, entry)
-      }
-    }
-  }
-
-  static func entries(
-    of tree: String, in repository: OpaquePointer
-  ) throws(GitError) -> [Entry] {
-    var oid = git_oid()
-    var handle: OpaquePointer?
-    git_oid_fromstr(&oid, tree)
-    try GitObjects.checkSize(of: &oid, atMost: GitObjects.treeLimit, in: repository)
-    try check(git_tree_lookup(&handle, repository, &oid), "read the tree \(tree)")
-    defer { git_tree_free(handle) }
-    let entries = (0..<git_tree_entrycount(handle)).compactMap { index -> Entry? in
-      guard let entry = git_tree_entry_byindex(handle, index),
-        let name = git_tree_entry_name(entry)
-      else { return nil }
-      let kind: Entry.Kind
-      switch git_tree_entry_filemode(entry) {
-      case GIT_FILEMODE_LINK: kind = .symlink
-      case GIT_FILEMODE_COMMIT: kind = .submodule
-      case GIT_FILEMODE_TREE: kind = .folder
-      default: kind = .file
-      }
-      return Entry(
-        name: String(cString: name), id: hexadecimal(git_tree_entry_id(entry)), kind: kind)
-    }
-    try checkNames(entries, of: tree)
-    return entries
-  }
-
-  /// Refuses a folder with two equal names, or with a name that is a path. Git never writes such a
-  /// folder, and its meaning is ambiguous.
-  private static func checkNames(_ entries: [Entry], of tree: String) throws(GitError) {
-    for entry in entries
-    where entry.name.utf8.contains(UInt8(ascii: "/")) || ["", ".", ".."].contains(entry.name) {
-      throw .failed(
-        operation: "read the tree \(tree)", reason: "it contains the invalid name '\(entry.name)'")
-    }
-    var seen: Set<ConfigPath> = []
-    for entry in entries where !seen.insert(ConfigPath(escaped: entry.name)).inserted {
-      // Names that are not UTF-8 may be equal only after decoding, and differ in Git.
-      guard entry.name.contains("\u{fffd}") else {
-        throw .failed(
-          operation: "read the tree \(tree)", reason: "it contains '\(entry.name)' twice")
       }
     }
   }

@@ -61,7 +61,7 @@ extension GitRepository {
   private static func entry(_ name: String, of tree: String, in repository: OpaquePointer)
     throws(GitError) -> Entry?
   {
-    try entries(of: tree, in: repository).first { $0.name.utf8.elementsEqual(name.utf8) }
+    try TreeObject(tree, in: repository).entries().first { $0.name.utf8.elementsEqual(name.utf8) }
   }
 
   static func parents(of commit: CommitID, in repository: OpaquePointer) throws(GitError)
