@@ -28,6 +28,11 @@ public struct Compilation: Sendable {
   /// True if an error concerns the whole tree, so that `partialKeys` may lack any key.
   var mayLackKeys: Bool = false
 
+  /// Keeps the diagnostics sorted. A large repository has many notes, and most commits add none.
+  package mutating func add(_ found: [Diagnostic]) {
+    if !found.isEmpty { diagnostics = (diagnostics + found).sortedByPlace() }
+  }
+
   package func isUnknown(_ key: ConfigPath) -> Bool { unknownPrefixes.contains { $0.covers(key) } }
 
   /// Returns true if errors leave open whether a key exists, or which value it has.
@@ -135,8 +140,9 @@ private func compile(
     compilation.check(keySpace, in: tree, after: last, history, cache, policies)
   }
   if looksBack {
-    compilation.diagnostics += CommitSize.findings(
-      own, of: tree, after: last.restricted(to: only, cache: cache), history, cache)
+    compilation.add(
+      CommitSize.findings(
+        own, of: tree, after: last.restricted(to: only, cache: cache), history, cache))
   }
   compilation.compare(tree, with: last, history, cache: cache)
   // Another source's declassification refuses nothing here, but has hidden its value in other diagnostics.
@@ -263,8 +269,8 @@ extension Compilation {
       if isOnCall, !owners.diagnostics.isEmpty {
         rollbackSearch = search
       }
-      diagnostics += owners.diagnostics
+      rules = owners.diagnostics + rules
     }
-    diagnostics = (diagnostics + rules).sortedByPlace()
+    add(rules)
   }
 }

@@ -205,7 +205,7 @@ extension CommitJudge.Verdict {
     let premises: [Premise] = checked?.verdicts.map { .signature($0.key, $0.value) } ?? []
     self.init(compilation: result, signer: checked?.signer, premises: premises)
     let findings: [Diagnostic] = checked?.findings ?? []
-    compilation.diagnostics = (result.diagnostics + findings).sortedByPlace()
+    compilation.add(findings)
     if findings.hasErrors { compilation.keySpace = nil }
   }
 }
