@@ -109,6 +109,12 @@ restore() { # SNAPSHOT
       || fail "$pod already serves with this token. To restore again, set a new initialClusterToken. Otherwise, disable startFromSnapshot"
   done
 
+  # The backup job puts its namespace in each file's name.
+  local origin=''
+  if [[ $1 =~ -backup-[0-9TZ-]+\.([a-z0-9-]+)\.snapshot$ ]]; then origin=${BASH_REMATCH[1]}; fi
+  [ "$origin" != "$(field "statefulset/$name" .metadata.namespace)" ] || origin=''
+  [ -z "$force" ] || origin=--force
+
   # The rolling update stops only the last member, so the cluster keeps its quorum until that one has checked the snapshot.
   # All members must have stopped before the new cluster starts.
   for ((n = count - 1; n >= 0; n--)); do
@@ -120,11 +126,11 @@ restore() { # SNAPSHOT
       continue
     fi
     waiting+=("$pod")
-    step "$pod" load ${force:+--force} <"$1" || fail "$pod can't restore $1, and no data was changed. Try another snapshot." \
+    step "$pod" load ${origin:+"$origin"} <"$1" || fail "$pod can't restore $1, and no data was changed. Try another snapshot." \
       "To cancel, disable startFromSnapshot, and then run: kubectl delete pod ${waiting[*]}"
     echo "$pod has the snapshot"
     # One check is enough, and a later one that failed would leave the cluster without a quorum.
-    force=true
+    origin=--force
   done
   ((${#waiting[@]})) || fail "nothing was restored: set a new initialClusterToken"
   for pod in "${waiting[@]}"; do

@@ -90,6 +90,8 @@ retry is job/backup .status.succeeded 1
 says 0 Z.configsync.snapshot "$chart/backups.sh" copy snapshots
 release --set startFromSnapshot.enabled=true,initialClusterToken=restored
 says 1 'its sources are staging, but the release'\''s are acme' "$chart/backups.sh" restore staging.snapshot
+saved=(snapshots/*.snapshot) && foreign=$(basename "${saved[0]}" .configsync.snapshot).staging.snapshot && cp staging.snapshot "$foreign"
+says 1 "saved in the namespace 'staging'" "$chart/backups.sh" restore "$foreign"
 says 1 "master key can't decrypt" "$chart/backups.sh" restore acme.snapshot
 is_live password hunter2
 for n in 0 1 2; do prints_exactly member ls "$(volume_of data-configsync-$n)"; done

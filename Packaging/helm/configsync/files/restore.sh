@@ -2,7 +2,8 @@
 # Runs in a member's init container. `backups.sh restore` calls the steps `load` and `start` with `kubectl exec`.
 #
 #   restore.sh wait FLAG...   waits until the volume has been restored for these flags of the member
-#   restore.sh load           restores the snapshot on standard input beside the member's data, unless it is another cluster's
+#   restore.sh load [ORIGIN]  restores the snapshot on standard input beside the member's data, unless it is another cluster's.
+#                             ORIGIN is the namespace that saved it, if that is not the release's
 #   restore.sh load --force   restores it even then
 #   restore.sh start          moves the member's data aside, and lets the member start with the restored data
 set -euo pipefail
@@ -13,7 +14,7 @@ quietly() { local output && { output=$("$@" 2>&1) || fail "$output"; }; }
 
 # Starts a temporary member on loopback with the snapshot and the release's master keys. It trusts a temporary CA, because
 # the snapshot may have permissions. RELEASE_SOURCES has the names of the release's sources, one on each line.
-check_origin() (
+check_origin() ( # ORIGIN
   local dir=$PWD/check url=https://127.0.0.1:13379 name output sources
   local member=(--name check --data-dir "$dir/data" --initial-advertise-peer-urls http://127.0.0.1:13380 --initial-cluster-token check)
   # The members' other settings could start a reconciler or more listeners.
@@ -38,7 +39,11 @@ check_origin() (
   output=$(configsync secret master status -o json 2>/dev/null) || [[ $output =~ \"generation\"\ *:\ *0, ]] \
     || fail "$(configsync secret master status 2>&1)"$'\n'"the release's master key can't decrypt this snapshot." \
       "It is another cluster's, or the release lacks its key. To restore it anyway, add --force"
-  sources=$(configsync source list -o json | sed -n 's/^ *"\([^"]*\)",\?$/\1/p')
+  if [[ -n $1 && $output =~ \"generation\"\ *:\ *0, ]]; then
+    fail "the snapshot was saved in the namespace '$1', and has no secrets that could prove it to be this release's." \
+      "To restore it anyway, add --force"
+  fi
+  sources=$(configsync source list | cut -d ' ' -f 1)
   if [ -n "$sources" ] && [ -n "${RELEASE_SOURCES:-}" ] && ! grep -qxF -- "$RELEASE_SOURCES" <<<"$sources"; then
     fail "the snapshot is another cluster's: its sources are ${sources//$'\n'/, }, but the release's are ${RELEASE_SOURCES//$'\n'/, }." \
       "To restore it anyway, add --force"
@@ -60,7 +65,7 @@ case $1 in
     trap 'rm -f snapshot.part' EXIT
     rm -rf restored restored.part
     cat >snapshot.part
-    if [ "${2:-}" != --force ]; then check_origin; fi
+    if [ "${2:-}" != --force ]; then check_origin "${2:-}"; fi
     quietly configsync snapshot restore snapshot.part "${flags[@]/#--data-dir=*/--data-dir=restored.part}"
     mv restored.part restored
     ;;
