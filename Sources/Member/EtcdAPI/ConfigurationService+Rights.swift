@@ -39,6 +39,7 @@ extension ConfigurationService {
     } catch StoreError.auth(let error) {
       response.refusal =
         error == .callerUnknown ? .unknownUser : error == .tokenInvalid ? .invalidToken : .denied
+      if error == .permissionDenied { response.detail = "this user is locked out" }
     }
     return response
   }

@@ -54,6 +54,9 @@ final class Session: Sendable {
     var status: GRPCStatus = .noLeader
     status.detail =
       "this cluster admits only its administrator until permissions are enabled, as by 'configsync bootstrap finish' (Helm chart: auth.permissions.enabled)"
+      + (certified.map {
+        ". --initial-admin does not name this certificate's user, \(TokenRefusal.quoted($0.description))"
+      } ?? "")
     throw status
   }
 

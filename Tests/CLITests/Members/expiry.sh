@@ -25,6 +25,7 @@ serve_plain --oidc-config issuers.yaml --bcrypt-cost 4
 configsync put /a/key first
 configsync auth user add root --new-password rootpw && configsync auth user give-role root root
 configsync auth role add team && configsync auth role grant team read --prefix /a/
+configsync auth role grant team readwrite --prefix /.configsync/consumers/a/
 configsync auth user add configsync:group:sso:team --no-password && configsync auth user give-role configsync:group:sso:team team
 configsync auth enable
 declare -A urls=([member]=$CONFIGSYNC_ENDPOINTS [relay]=http://127.0.0.1:${ports[2]})
@@ -40,6 +41,10 @@ for at in member relay; do
     background "$at-$file" "$program" watch --prefix /a/ --token-file $file --endpoints "${urls[$at]}"
   done
 done
+for number in 1 2 3 4; do
+  background render$number "$program" render --prefix /a/ --out $number.json --instance expired$number --record-ttl 3s \
+    --token-file kept --endpoints "${urls[relay]}"
+done
 has_all() { root put /a/key "$1" && for name in {member,relay}-{kept,renewed}; do grep -q "$1" "$name.log" || return; done; }
 eventually has_all second
 token renewed eve@example.com 900
@@ -49,15 +54,19 @@ prints_exactly 304 poll '?wait=300' -H "If-None-Match: $(grep -i ^etag head | cu
 prints_exactly 401 poll ''
 root put /a/key third
 for at in member relay; do
-  ends $at-kept 2
+  ends $at-kept 1
   says 1 '' grep third $at-kept.log
   logs $at-kept expired
   logs $at-renewed third
 done
 
+# An instance whose token has expired is reported, and doesn't count as one that has left.
+silent() { { root status || (($? == 1)); } | grep 'stopped reporting' | grep -o 'expired[1-4]' | sort -u | xargs; }
+eventually prints_exactly 'expired1 expired2 expired3 expired4' silent
+
 # Dan has only read at the relay, and the issuer spells his address with capitals.
 says 0 'locked out' root auth user lock sso:dan@example.com
-for at in member relay; do eventually says 1 '' configsync get /a/key --token-file dan --endpoints "${urls[$at]}"; done
+for at in member relay; do eventually says 1 'is locked out' configsync get /a/key --token-file dan --endpoints "${urls[$at]}"; done
 says 0 unlocked root auth user unlock sso:DAN@example.com
 has /a/key third --token-file dan
 for _ in first again; do says 2 'no sign-in with it' root auth user lock sso:dna@example.com; done

@@ -196,6 +196,8 @@ final class RecordPublisher: Sendable {
       return true
     } catch let error as ClientError where error.kind == .refused || !relay.hasRelay {
       try Task.checkCancellation()
+      // A farewell would hide that the instance still runs, and gets no more changes.
+      guard error.cause != .invalidToken else { throw error }
       await relay.end(with: .exit)
       return false
     }

@@ -24,16 +24,20 @@ package struct TokenDeadline: Sendable {
     return .seconds(min(max(0, seconds), Double(Int32.max)))
   }
 
+  private var refusal: GRPCStatus {
+    GRPCStatus(AuthError.tokenInvalid).with(detail: TokenRefusal.expired(at: expiry).clientMessage)
+  }
+
   /// Runs a stream, and cancels it at the deadline.
   ///
   /// - Throws: the status of a new request with the token, upon which clients read theirs again.
   package func limit(_ stream: @escaping @Sendable () async throws -> Void) async throws {
+    guard remaining > .zero else { throw refusal }
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await stream() }
       group.addTask {
         while remaining > .zero { try await Task.sleep(for: min(remaining, Self.longestSleep)) }
-        throw GRPCStatus(AuthError.tokenInvalid).with(
-          detail: TokenRefusal.expired(at: expiry).clientMessage)
+        throw refusal
       }
       defer { group.cancelAll() }
       try await group.next()
