@@ -64,3 +64,8 @@ once --mode 0644
 (cd "$work/repository" && sed -i 's/host: a/host: b/' shop.yaml && ship)
 once
 prints_exactly 644 stat -c %a public.json
+
+install -m 644 /dev/null public.env
+background exec "$program" exec --prefix /shop/ --env-file public.env --signal HUP -- tail --pid $$ -f /dev/null
+eventually grep -q hunter2 public.env
+prints_exactly 640 stat -c %a public.env

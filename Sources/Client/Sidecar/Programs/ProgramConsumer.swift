@@ -28,7 +28,7 @@ package actor ProgramConsumer {
     self.gate = client.flatMap { client in
       settings.stagger.map { RestartGate($0, client: client, logger: keys.logger) }
     }
-    self.file = settings.envFile.map { RenderedFile(.init(path: $0)) }
+    self.file = settings.envFile.map { RenderedFile(.init(path: $0), logger: keys.logger) }
     self.state = ReloadState(settings)
   }
 

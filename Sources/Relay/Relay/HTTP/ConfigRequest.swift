@@ -10,7 +10,9 @@ import TextCoding
 /// An error of the HTTP APIs.
 struct ConfigProblem: Error, Sendable, Equatable, CustomStringConvertible {
   static let forbiddenSecrets = ConfigProblem(
-    .forbidden, "the prefix has secrets, which this user may not read")
+    .forbidden,
+    "the prefix has secrets, which this user may not read: give it a role with 'as: service' in access.yaml"
+  )
 
   var status: HTTPResponseStatus
   var message: String

@@ -30,13 +30,16 @@ struct SecretFiles: Sendable {
     guard target.access.mode == nil, !paths.isEmpty else { return [] }
     let contents: [FilePath: [UInt8]] = target.files
     return paths.sorted().filter { path in
-      guard let status: FileStatus = path.status, status.kind == .file, status.mode & 0o004 != 0
-      else { return false }
+      guard Self.isPublic(path) else { return false }
       if let earlier { return !earlier.contains(path) }
       let present = [UInt8](FileManager.default.contents(atPath: path.description) ?? Data())
       return present != contents[path]
         && !secrets.contains { $0.count >= Self.distinctiveBytes && present.contains($0) }
     }
+  }
+
+  static func isPublic(_ path: FilePath) -> Bool {
+    path.status.map { $0.kind == .file && $0.mode & 0o004 != 0 } ?? false
   }
 
   static func hideFromOthers(_ path: FilePath) throws(FileProblem) {
