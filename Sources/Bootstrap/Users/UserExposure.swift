@@ -18,11 +18,14 @@ struct UserExposure: Sendable {
   /// The roles that an access.yaml gives the user.
   let bindings: [ManagedRoles.Conflict]
 
-  /// - Parameter isCertified: true if the user is a certificate's identity.
-  init(of lockout: Lockout, isCertified: Bool, in client: ConfigClient) async throws {
+  /// - Parameters:
+  ///   - isCertified: true if the user is a certificate's identity.
+  ///   - isIssued: true if the ledger has such a certificate.
+  init(of lockout: Lockout, isCertified: Bool, isIssued: Bool, in client: ConfigClient) async throws
+  {
     let roles: [String] = try await client.roles(of: lockout.user) + lockout.takenRoles
     isRoot = roles.contains("root")
-    doubt = isCertified ? nil : lockout.doubt
+    doubt = isIssued ? nil : lockout.doubt
     hasOnlyOwnRoles = isCertified || !lockout.user.contains(":")
     var spans: [KeySpan] = isRoot ? [KeySpan(from: [], to: nil)] : []
     for role in roles where !isRoot {

@@ -36,7 +36,8 @@ struct UserMentions {
         if identity == user {
           roles.insert(role)
           steps.append("Remove the binding to \(role) at \(item.span.fileAndLine).")
-        } else if let own = Self.parts(of: user), let other = Self.parts(of: identity),
+        } else if let own = AccessNames.certified(user),
+          let other = AccessNames.certified(identity),
           own.name == other.name
         {
           elsewhere.append(
@@ -54,10 +55,6 @@ struct UserMentions {
   }
 
   /// Splits an identity from `bootstrap user add`; nil for any other.
-  private static func parts(of identity: String) -> (cluster: Substring, name: Substring)? {
-    identity.wholeMatch(of: /spiffe:\/\/([^\/]+)\/user\/(.+)/).map { ($0.1, $0.2) }
-  }
-
   private var authorSteps: [String] {
     guard let files, !files.isEmpty else {
       return [

@@ -90,14 +90,13 @@ package struct UserRemoval: Sendable {
       directory.terminal.warn("can't list the cluster's users: \(error)")
     }
     let matches: [String] = Set([certified, name]).intersection(known).sorted()
-    guard matches.count != 1 else { return matches[0] }
+    // An unknown name is locked out too, and the lockout reports its doubt.
+    guard matches.count > 1 else { return matches.first ?? certified }
     let shown: String = TerminalText.line(name)
     throw OperationError(
       .refused,
-      matches.isEmpty
-        ? "there is no user '\(shown)': see 'configsync auth user list'. Nothing was changed"
-        : "both '\(shown)' and \(certified) exist. Remove the second by that name, and lock out the first with "
-          + "'configsync auth user lock'. Nothing was changed")
+      "both '\(shown)' and \(certified) exist. Remove the second by that name, and lock out the first with "
+        + "'configsync auth user lock'. Nothing was changed")
   }
 
   private func lockOut(_ user: String, in directory: BootstrapDirectory, of state: BootstrapState)
@@ -113,8 +112,10 @@ package struct UserRemoval: Sendable {
       try await saved.restoreIfLost(with: client)
       try await saved.save(from: client)
       directory.terminal.say("saved the permissions")
+      let isIssued: Bool = try directory.ledger(of: state, now: Date()).entries()
+        .contains { $0.certificate.subject == user }
       return try await UserExposure(
-        of: lockout, isCertified: isCertified(user, in: state), in: client)
+        of: lockout, isCertified: isCertified(user, in: state), isIssued: isIssued, in: client)
     }
   }
 

@@ -14,6 +14,11 @@ package enum AccessNames {
   /// Returns the user that a role locks out; nil for an ordinary role.
   package static func lockedUser(ofRole role: String) -> String? { rest(of: role, after: lock) }
 
+  /// Returns the parts of a user's name from `cert issue`; nil for any other name.
+  package static func certified(_ user: String) -> (cluster: Substring, name: Substring)? {
+    user.wholeMatch(of: /spiffe:\/\/([^\/]+)\/user\/(.+)/).map { ($0.1, $0.2) }
+  }
+
   /// Returns the form in which lockouts compare a user's name: an address is in lower case.
   package static func folded(_ user: String) -> String {
     user.utf8.contains(UInt8(ascii: "@")) && group(ofUser: user) == nil ? user.lowercased() : user

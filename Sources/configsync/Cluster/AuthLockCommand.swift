@@ -38,7 +38,9 @@ extension AuthUserCommand {
       if let note: String = Lockout.note(onOtherClusters: cluster.connection.otherContexts) {
         printError("configsync: warning: " + printableLine(note))
       }
-      try form.show(lockout) { if lockout.isKnown { print("locked out \(printableLine(name))") } }
+      try form.show(lockout) {
+        if lockout.doubt == nil { print("locked out \(printableLine(name))") }
+      }
       if let doubt: String = lockout.doubt { throw CommandFailure(.unknown, printableLine(doubt)) }
     }
   }

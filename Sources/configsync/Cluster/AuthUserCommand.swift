@@ -29,8 +29,10 @@ struct AuthUserCommand: AsyncParsableCommand {
         return try printJSON(
           locked.isEmpty ? ["users": users] : ["users": users, "locked": locked])
       }
+      let folded: Set<String> = Set(locked.map(AccessNames.folded))
       for user in users + locked.filter({ !users.contains($0) }) {
-        print(printableLine(user) + (locked.contains(user) ? "  (locked out)" : ""))
+        print(
+          printableLine(user) + (folded.contains(AccessNames.folded(user)) ? "  (locked out)" : ""))
       }
     }
   }

@@ -74,7 +74,7 @@ eventually says 0 'role=configsync:locked:bob' configsync auth audit "$work/data
 "${mallory[@]}" put /app/size 1
 background group "${mallory[@]}" watch --prefix /app/
 eventually watching group
-says 0 'there was no user' configsync auth user lock oidc:mallory
+says 0 'locked out oidc:mallory' configsync auth user lock oidc:mallory
 ends group 1
 says 1 'locked out' "${mallory[@]}" get /app/size
 configsync auth user unlock oidc:mallory

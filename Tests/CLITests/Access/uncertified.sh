@@ -54,7 +54,7 @@ configsync auth user add root --new-password secret >/dev/null
 configsync auth user add oidc:roleless --no-password >/dev/null
 configsync auth init --admin $user/admin --admin group:oidc:admins --relay $user/relay=/app/ >/dev/null
 configsync auth enable >/dev/null
-configsync auth user lock oidc:locked >/dev/null
+says 2 'is locked out, but it is no user' configsync auth user lock oidc:locked
 for endpoint in "$CONFIGSYNC_ENDPOINTS" "$relay"; do
   eventually has /app/size 1 --endpoints "$endpoint" --token-file "$work/admitted.token"
   says 2 'requires a client certificate' bare "$program" get /app/size --endpoints "$endpoint" --token-file "$work/admitted.token"

@@ -26,7 +26,8 @@ if ask status --cert other/ada.pem --key other/ada.key; then false; fi
 form='{"name": "guest", "password": "guestpw"}'
 says 22 "Cross-origin" ask session -d "$form"
 says 0 'SameSite=Strict; Path=/; HttpOnly; Secure' ask session -i -H configsync-console:1 -d "$form"
-says 22 "Cross-origin" ask status -H sec-fetch-site:same-site
+says 22 'may not embed' ask status -H sec-fetch-site:same-site
+says 22 "Cross-origin" ask status -H sec-fetch-site:same-site -H sec-fetch-mode:navigate
 says 0 "require-trusted-types-for 'script'" curl -i "$CONSOLE"
 answers commits '[.commits[] | .result, .author, .folder]' '["hand","root","/a/"]'
 curl -f -b "$work/cookies" -X DELETE -H configsync-console:1 "$CONSOLE/console/v1/session"

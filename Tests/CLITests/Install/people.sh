@@ -79,8 +79,10 @@ says 0 'added user' configsync auth user add bob --new-password old-phrase
 for user in gone renewed; do says 0 'added user' configsync auth user add $user --new-password old-phrase; done
 says 0 saved configsync snapshot save "$work/backup"
 
-says 1 'there is no user' bootstrap user remove carla
-says 1 'there is no user' bootstrap user remove spiffe://prod/user/carla
+for name in carla spiffe://prod/user/carla; do says 2 'is locked out, but it is no user' bootstrap user remove $name; done
+# A shared access.yaml makes the other cluster's names users here.
+says 0 'added user' configsync auth user add spiffe://staging/user/cara --no-password
+says 2 "also lock out 'spiffe://prod/user/cara'" configsync auth user lock spiffe://staging/user/cara
 says 0 'added user' configsync auth user add cara --new-password namesake
 says 1 'both' bootstrap user remove cara
 for user in cara gone renewed; do says 0 'deleted user' configsync auth user delete $user; done
@@ -91,6 +93,7 @@ grep -qx '  /acme/api/password' "$work/commands.log"
 grep -q 'binding to api at access.yaml:' "$work/commands.log"
 says 1 '' as_cara get /acme/api/password
 (cd / && says 0 'access.yaml of the source acme' bootstrap user remove cara)
+says 0 'added user' configsync auth user add oidc:eve --no-password
 says 0 'groups are unknown' bootstrap user remove oidc:eve
 says 0 changed configsync auth user password bob --new-password new-phrase
 says 0 changed configsync auth user password operator --new-password second-phrase

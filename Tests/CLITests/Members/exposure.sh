@@ -30,6 +30,7 @@ port=${ports[2]} own=(--cert-file certs/default.pem --key-file certs/default.key
 serve_plain
 
 arguments() { # COMMAND FLAG URL MORE...
+  local flag
   local -A urls=([--listen-client-urls]=http://127.0.0.1:${ports[3]})
   line=("$1" "${@:4}")
   if [ "$1" = server ]; then

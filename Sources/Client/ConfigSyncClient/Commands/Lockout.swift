@@ -13,10 +13,16 @@ package struct Lockout: Sendable, Encodable {
   package var isKnown: Bool
   /// The roles that were taken because the store can't enforce the lockout.
   package var takenRoles: [String]
+  /// If the name is that of another CA's certificate: the user with that name under this cluster's, unless locked out.
+  package var namesake: String?
 
-  /// The reason why the lockout may have missed the person; nil if the name is known.
+  /// The reason why the lockout may have missed the person; nil if there is none.
   package var doubt: String? {
-    isKnown
+    if let namesake {
+      return "'\(oneLine(user))' is locked out, but that is another cluster's certificate. "
+        + "If it is the same person, also lock out '\(oneLine(namesake))'"
+    }
+    return isKnown
       ? nil
       : "'\(oneLine(user))' is locked out, but it is no user and no sign-in with it is recorded, so the person may have another name. "
         + "For single sign-on, that is the issuer's prefix and the token's user claim: "
@@ -67,6 +73,7 @@ extension ConfigClient {
     let role: String = AccessNames.lock + user
     let existed: Bool = try await rolesIfExists(of: user) != nil
     let isKnown: Bool = try await knows(user)
+    let namesake: String? = try await namesake(of: user, beside: caller)
     do {
       try await addRole(role)
     } catch let error as ClientError where error.kind == .refused {
@@ -76,7 +83,8 @@ extension ConfigClient {
     let held: [String] = try await rolesIfExists(of: user) ?? []
     if held.contains(role) {
       return Lockout(
-        user: user, isEnforced: true, existed: existed, isKnown: isKnown, takenRoles: [])
+        user: user, isEnforced: true, existed: existed, isKnown: isKnown, takenRoles: [],
+        namesake: namesake)
     }
     guard user != caller else {
       try await deleteRole(role)
@@ -84,7 +92,8 @@ extension ConfigClient {
     }
     for role in held { try await takeRole(role, from: user) }
     return Lockout(
-      user: user, isEnforced: false, existed: existed, isKnown: isKnown, takenRoles: held)
+      user: user, isEnforced: false, existed: existed, isKnown: isKnown, takenRoles: held,
+      namesake: namesake)
   }
 
   /// Lifts a lockout.
@@ -108,6 +117,16 @@ extension ConfigClient {
     }
     let key: String = ReservedKeys.signIns + AccessNames.folded(user)
     return try await !range(.key(Array(key.utf8))).items.isEmpty
+  }
+
+  /// Clusters that share an access.yaml have each other's names as users, so a known name can still be the wrong one.
+  private func namesake(of user: String, beside caller: String) async throws -> String? {
+    guard let own = AccessNames.certified(caller), let given = AccessNames.certified(user),
+      own.cluster != given.cluster
+    else { return nil }
+    let name: String = "spiffe://\(own.cluster)/user/\(given.name)"
+    return try await rolesIfExists(of: name)?.contains(AccessNames.lock + name) == false
+      ? name : nil
   }
 
   private static func isSame(_ first: String, _ second: String) -> Bool {
