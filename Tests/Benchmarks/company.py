@@ -49,8 +49,9 @@ class Company:
         self.run("rm", "-r", "config")
         self.write_files()
         self.run("git", "add", "--all")
-        identity = ["-c", "user.name=Platform", "-c", f"user.email={ADMINISTRATOR}"]
-        self.run("git", *identity, "commit", "--quiet", "--message", "Add the services")
+        self.run("git", "config", "user.name", "Platform")
+        self.run("git", "config", "user.email", ADMINISTRATOR)
+        self.run("git", "commit", "--quiet", "--message", "Add the services")
 
     def run(self, *command: str, text: str = "") -> str:
         """Returns the output of a command, which must succeed."""
@@ -67,7 +68,8 @@ class Company:
                 files[f"config/base/{name}.yaml"] += f"$schema: ../../schemas/{name}.json\n"
             for environment in ENVIRONMENTS:
                 files[f"config/{environment}/{name}.yaml"] = self.override(number, 200)
-                owners += f"  /{environment}/{name}/: [team-{number % TEAMS}@example.com, {ADMINISTRATOR}]\n"
+                team = f"team-{number % TEAMS}@example.com"
+                owners += f"  /{environment}/{name}/: [{team}, {ADMINISTRATOR}]\n"
         for environment in ENVIRONMENTS:
             site = f"zone: {environment}.example.com\nbroker: kafka.{environment}:9092\n"
             files[f"config/{environment}/site.yaml"] = site

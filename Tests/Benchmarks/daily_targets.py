@@ -53,10 +53,16 @@ def measure(services: int) -> dict[str, float]:
         times = {words: milliseconds(company, words) for words in FILE_COMMANDS}
         base = company.run("git", "rev-parse", "main")
         times["--base ID"] = milliseconds(company, "validate --rev short --base", base)
-        cluster = Cluster("member", [RELEASE, "server"], 1, folder)
+        company.run(RELEASE, "secret", "master", "keygen", "--out", f"{folder}/master.key")
+        encryption = Path(folder, "encryption.yaml")
+        encryption.write_text(
+            "apiVersion: configsync/v1\nmasterKeys: [local: {file: master.key}]\n"
+        )
+        server = [RELEASE, "server", "--encryption-config", str(encryption)]
+        cluster = Cluster("member", server, 1, folder)
         stack.callback(cluster.stop)
         store = ["--endpoints", cluster.leader()]
-        secrets = ["--allow-unencrypted-secrets", "--secret-key", str(company.key)]
+        secrets = ["--secret-key", str(company.key)]
         times["first sync"] = milliseconds(company, "apply", *store, *secrets)
         company.commit(2)
         times["apply"] = milliseconds(company, "apply", *store, *secrets)

@@ -128,10 +128,13 @@ struct RevisionWriter {
       plan.puts.removeAll { old.contains($0.path) }
       plan.deletes.removeAll(where: old.contains)
     }
-    let former: [ConfigPath] = plan.formerPlaintexts(
+    var clear: [ConfigPath] = plan.formerPlaintexts(
       on: store.actual, after: try await formerValues(before: plan),
       carried: publication.carriedSecrets)
-    plan.addPlaces(in: writes.keys, secrets.stage.access, hiding: former)
+    if secrets.stage.access.allowsUnencrypted, plan.secrets != nil {
+      clear = Set(clear + writes.secrets.opened.keys.map(\.path)).sorted()
+    }
+    plan.addPlaces(in: writes.keys, hiding: clear)
     plan.changes?.list(writes.marks.types)
     plan.access = writes.access?.differences ?? []
     plan.isUnrelated =

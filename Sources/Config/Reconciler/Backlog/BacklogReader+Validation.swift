@@ -203,9 +203,9 @@ extension PendingRevision {
     _ writes: StoreValidator.Writes, after base: PublishedState, live: PublishedState
   ) {
     storedSecrets = Set(
-      writes.secrets.opened.keys.map(\.path).filter {
-        writes.secrets.values[$0] == nil && !live.keys[$0].hasValue(of: writes.keys[$0])
-      })
+      writes.secrets.opened.keys.lazy.filter {
+        live.keys[$0.path]?.secret != $0.template && writes.secrets.values[$0.path] == nil
+      }.map(\.path))
     changes = changes.filter { subject in
       guard case .key(let path) = subject, writes.keys[path]?.secret != nil,
         writes.secrets.values[path] == nil

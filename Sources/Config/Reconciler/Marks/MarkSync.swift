@@ -34,7 +34,11 @@ final class MarkSync {
     let desired: DesiredMarks = DesiredMarks(of: keys, settings)
     guard let edits = try await markEdits(toward: desired, settings) else { return MarkPlan() }
     var plan: MarkPlan = MarkPlan(desired: desired, edits: edits)
-    guard !edits.isEmpty else { return plan }
+    guard !edits.isEmpty else {
+      // A whole batch is validated before its first write, and each commit would compare all marks.
+      store.actual.marks.matched = desired
+      return plan
+    }
     plan.previous = store.actual.head == nil ? KeySpace.empty : store.actual.published
     if plan.previous == nil { plan.previous = await store.compileLive()?.keySpace }
     // A mark that was only missing changes no type, so its value is not written again.

@@ -91,10 +91,8 @@ extension Plan {
 
   /// Notes for the record where the changes are.
   ///
-  /// - Parameter former: the keys whose old plaintext has become a secret.
-  mutating func addPlaces(
-    in desired: KeySpace, _ access: SecretAccess, hiding former: [ConfigPath]
-  ) {
+  /// - Parameter clear: the keys with secrets that the store or its history has in plaintext.
+  mutating func addPlaces(in desired: KeySpace, hiding clear: [ConfigPath]) {
     func folder(of paths: [ConfigPath]) -> String {
       guard let first = paths.min(), let last = paths.max() else { return "" }
       return String(decoding: commonFolder(first.text.utf8, last.text.utf8), as: UTF8.self)
@@ -109,13 +107,9 @@ extension Plan {
       guard bytes <= ChangesRecord.namedBytes else { break }
       record.places[origin.file, default: [:]][put.path.text] = origin.start.line
     }
-    var paths: [ConfigPath] = former
-    if access.allowsUnencrypted, secrets != nil {
-      paths = Set(paths + desired.items.filter { $0.value.secret != nil }.map(\.key)).sorted()
-    }
-    if !paths.isEmpty {
-      let fits = paths.reduce(0) { $0 + $1.text.utf8.count } <= ChangesRecord.namedBytes
-      record.clearSecrets = fits ? paths.map(\.text) : [folder(of: paths)]
+    if !clear.isEmpty {
+      let fits = clear.reduce(0) { $0 + $1.text.utf8.count } <= ChangesRecord.namedBytes
+      record.clearSecrets = fits ? clear.map(\.text) : [folder(of: clear)]
     }
     changes = record
   }

@@ -62,12 +62,13 @@ final class SecretSync {
     let needed = Set(checks.flatMap(\.value.secrets).map(\.secret))
     try await assumeLocked(hold: before)
     var writes = SecretWrites(opened: opened)
+    let actual: ActualState = store.actual
     for key in opened.keys {
       let isUnchanged = before[key.path]?.secret.map(key.template.opensLike) ?? false
       switch key.value {
-      case .success where isUnchanged && store.actual.items[key.path]?.secrecy == .locked: break
+      case .success where isUnchanged && actual.items[key.path]?.secrecy == .locked: break
       case .success(let value):
-        if !isStored(value, at: key.path) || marks.retypes(key.path) {
+        if !isStored(value, at: key.path, in: actual) || marks.retypes(key.path) {
           writes.values[key.path] = value
         }
       case .failure
@@ -104,7 +105,7 @@ final class SecretSync {
     var drift = SecretDrift()
     let doubtful = opened.keys.filter { key in
       guard case .success(let value) = key.value, store.actual.locked.isEmpty else { return true }
-      return !isStored(value, at: key.path)
+      return !isStored(value, at: key.path, in: store.actual)
     }
     let own: Set<Int64> = try await ownWrites(of: doubtful.map(\.path))
     for key in doubtful {
@@ -120,9 +121,8 @@ final class SecretSync {
     return drift
   }
 
-  private func isStored(_ value: Plaintext, at path: ConfigPath) -> Bool {
-    guard let item = store.actual.items[path], store.actual.isOwned(item), item.holds(value.exposed)
-    else {
+  private func isStored(_ value: Plaintext, at path: ConfigPath, in actual: ActualState) -> Bool {
+    guard let item = actual.items[path], actual.isOwned(item), item.holds(value.exposed) else {
       return false
     }
     return item.secrecy != .plain || stage.access.allowsUnencrypted
