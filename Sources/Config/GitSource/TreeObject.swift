@@ -2,7 +2,7 @@ import CLibGit2
 import ConfigModel
 import Glibc
 
-/// One directory of a commit, as libgit2 has read it. It must not outlive its repository's handle.
+/// A directory of a commit, as libgit2 has read it. It must not outlive its repository's handle.
 final class TreeObject {
   typealias Entry = GitRepository.Entry
 

@@ -11,7 +11,7 @@ ATTEMPTS = """async ([member, relay, name]) => {
   const post = (path, body) => read(member + path, { method: "POST", body: JSON.stringify(body) });
   await post("/v3/kv/put", { key: btoa(name), value: btoa("1") });
   const socket = new WebSocket(member.replace("http", "ws") + "/v3/watch");
-  const opened = new Promise((done) => (socket.onopen = socket.onerror = (event) => done(event.type)));
+  const opened = new Promise((done) => (socket.onopen = socket.onerror = (e) => done(e.type)));
   return [
     (await post("/v3/kv/range", { key: btoa("/db/host") })).includes(btoa("primary")),
     (await read(relay + "/config/v1/db/")).includes("primary"),

@@ -247,7 +247,8 @@ def check_connections() -> None:
     # The answer to HEAD has no body, and requests that come together are answered in their order.
     raw = connect()
     raw.sendall(
-        b"HEAD /version HTTP/1.1\r\nhost: localhost\r\n\r\nGET /version HTTP/1.1\r\nhost: localhost\r\n\r\n"
+        b"HEAD /version HTTP/1.1\r\nhost: localhost\r\n\r\n"
+        b"GET /version HTTP/1.1\r\nhost: localhost\r\n\r\n"
         b"GET /livez HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n"
     )
     answers = b""
@@ -294,7 +295,8 @@ class WebSocket:
     def __init__(self, path: str, headers: str = "") -> None:
         self.socket = connect()
         self.socket.sendall(
-            f"GET {path} HTTP/1.1\r\nhost: localhost\r\nconnection: Upgrade\r\nupgrade: websocket\r\n"
+            f"GET {path} HTTP/1.1\r\nhost: localhost\r\n"
+            "connection: Upgrade\r\nupgrade: websocket\r\n"
             "sec-websocket-version: 13\r\nsec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
             f"{headers}\r\n".encode()
         )
