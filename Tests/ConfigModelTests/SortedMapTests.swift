@@ -1,6 +1,7 @@
-import ConfigModel
 import TestSupport
 import Testing
+
+@testable import ConfigModel
 
 @Suite(.onSeparateThreads) struct SortedMapTests {
   private static func pairs(_ map: SortedMap<Int, String>) -> [String] {
@@ -83,7 +84,7 @@ import Testing
     let map = SortedMap((0..<10_000).map { (key: $0, value: 0) })
     var visits = 0
     map.applying([(5000, 1)]).differences(from: map) { _, _, _ in visits += 1 }
-    #expect((1..<600).contains(visits))
+    #expect((1...SortedMap<Int, Int>.chunkSize).contains(visits))
     map.applying([]).differences(from: map) { _, _, _ in Issue.record("nothing differs") }
   }
 
@@ -96,6 +97,6 @@ import Testing
     #expect(map.count == 1000)
     var visits = 0
     map.applying([(0, 1)]).differences(from: map) { _, _, _ in visits += 1 }
-    #expect(visits >= 60, "a chunk is a quarter full at least")
+    #expect(visits >= SortedMap<Int, Int>.chunkSize / 4, "a chunk is a quarter full at least")
   }
 }

@@ -27,7 +27,8 @@ public struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
   }
 
   /// The number of elements in a new chunk. A chunk that reaches twice that size is split.
-  @inlinable static var chunkSize: Int { 256 }
+  /// Every commit copies and compares a few whole chunks, so they are small.
+  @inlinable static var chunkSize: Int { 64 }
 
   @usableFromInline let chunks: [Chunk]
   public let count: Int
@@ -159,7 +160,7 @@ public struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
   /// Returns the map with some values changed. A key whose new value is nil is removed.
   ///
   /// - Precondition: `changes` are sorted by key, and no key occurs twice.
-  /// - Complexity: O(*n* / 256 + 256 *m*) for *m* changes.
+  /// - Complexity: O(*n* / 64 + 64 *m*) for *m* changes.
   @inlinable
   public func applying(_ changes: [(key: Key, value: Value?)]) -> SortedMap {
     guard !chunks.isEmpty else {
@@ -225,7 +226,7 @@ public struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
   /// Visits, in order, each key whose value may differ between the two maps. Keys in shared chunks
   /// are skipped; other keys are visited even if their values are equal.
   ///
-  /// - Complexity: O(*n* / 256) plus O(256) for each difference if one map was made from the other;
+  /// - Complexity: O(*n* / 64) plus O(64) for each difference if one map was made from the other;
   ///   otherwise O(*n*).
   @inlinable
   public func differences(

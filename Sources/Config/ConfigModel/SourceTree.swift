@@ -109,7 +109,7 @@ extension SourceTree {
   /// Returns the tree with some files replaced. A path whose new file is nil is removed.
   ///
   /// - Precondition: `changes` are sorted by the bytes of their paths, and no path occurs twice.
-  /// - Complexity: O(*n* / 256 + 256 *m*) for *m* changes. The trees share the memory of all other
+  /// - Complexity: O(*n* / 64 + 64 *m*) for *m* changes. The trees share the memory of all other
   ///   files.
   public func applying(_ changes: [(path: String, file: File?)]) -> SourceTree {
     let keys = changes.map { (key: ConfigPath(escaped: $0.path), value: $0.file) }
@@ -125,7 +125,7 @@ extension SourceTree {
   /// Returns the files that may differ between the trees, sorted by path. A file without an object
   /// id counts as different, unless both trees share its chunk in memory.
   ///
-  /// - Complexity: O(*n* / 256 + 256 *m*) for *m* differences if one tree was made from the other;
+  /// - Complexity: O(*n* / 64 + 64 *m*) for *m* differences if one tree was made from the other;
   ///   otherwise O(*n*).
   public func differences(from old: SourceTree) -> [Difference] {
     var found: [Difference] = []

@@ -8,7 +8,7 @@ import Jsonnet
 /// instead, so that only one compiler has to report errors.
 ///
 /// - Complexity: O(*m* log *n*) for *m* files and keys that change or depend on a change, O(*n* /
-///   256) to copy the tables of what is kept, and O(*j*) in Jsonnet files, whose imports are all
+///   64) to copy the tables of what is kept, and O(*j*) in Jsonnet files, whose imports are all
 ///   compared.
 struct IncrementalCompiler {
   /// The whole tree must be compiled instead.
