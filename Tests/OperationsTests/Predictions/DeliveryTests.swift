@@ -64,6 +64,36 @@ import Testing
     #expect(try await shop.liveCheck(of: edit) == .live)
   }
 
+  @Test(arguments: [
+    (["p": "x: 1\n"], ["base": "y: 1\nzone: bad\n"], ["/p/app/zone"]),
+    (
+      ["base": "y: 1\nlane: draft\n"], ["p": "x: 1\nzone: own\nlane: bad\n"],
+      ["/db/a", "/db/b", "/p/app/lane"]
+    ),
+  ])
+  func oneCommitOfARevisionReturnsOnlyToValuesThatWereLive(
+    other: [String: String], own: [String: String], keys: [String]
+  ) async throws {
+    let shop = try Workshop()
+    func commit(_ layers: [String: String]) throws -> CommitID {
+      for (name, text) in layers { try shop.git.write(["config/\(name)/app.yaml": text]) }
+      return try shop.commit("Change")
+    }
+    try shop.git.write([
+      "configsync.yaml": "apiVersion: configsync/v1\nroot: config\nlayers: {p: [base]}\n"
+    ])
+    _ = try commit(["base": "y: 1\n", "p": "x: 1\n"])
+    try await shop.reconcile()
+    _ = try commit(["p": "x: 1\nzone: own\n"])
+    try await shop.reconcile()
+    try await shop.ship("db/a", "[")
+    try shop.write("db/b", "new")
+    _ = try commit(other)
+    let harmful: CommitID = try commit(own)
+    try await shop.ship("db/a", "fixed")
+    #expect(try await shop.rollback(.undo(.name(harmful.text))).preview.changes?.map(\.key) == keys)
+  }
+
   @Test func revertingTheWaitingCommitsNamesTheirAuthors() async throws {
     try await shop.ship("web/a", "bad")
     let typo: CommitID = try await shop.ship("db/a", "[", by: "bo")

@@ -114,20 +114,21 @@ extension RollbackPlanner {
     }
     if state.commit == commit, shared.allSatisfy({ $0.keys == [] }) { return whole }
     return try await choice(
-      taking: own, outOf: state, after: target.restored.files, or: whole)
+      taking: own, outOf: state, after: target.restored.files, in: reader, or: whole)
   }
 
   /// Returns the keys of one commit to their values before its revision, since its parent's were never live.
   private func choice(
     taking part: Choice, outOf state: SourceTimeline.State, after before: LiveFiles,
-    or whole: Choice
+    in timeline: TimelineReader, or whole: Choice
   ) async throws -> Choice {
     let commit: CommitID = part.commit
     var own: Choice = part
-    guard
-      let without: LiveFiles = try await history.files(
-        undoing: commit, in: state.files, after: before)
-    else {
+    let without: LiveFiles = state.files.adding(
+      LiveFiles.Rollback(emergencyFrom: state.files, to: before, part: commit))
+    let isSeparate: Bool =
+      try await history.files(undoing: commit, in: state.files, after: before) != nil
+    if !isSeparate, try await !onlyBringsBack(without, from: state.files, liveIn: timeline) {
       try await checkSecretsStay(undoing: state, after: before, for: commit)
       var all: Choice = whole
       all.notes = [
@@ -137,9 +138,33 @@ extension RollbackPlanner {
     }
     own.goal = .revert(state.files, previous: without)
     own.notes = [
-      "\(commit.short) went live with other commits, so its keys return to their values before revision \(state.revision)"
+      "\(commit.short) went live with other commits, so its keys return to \(isSeparate ? "their values" : "values that were live") before revision \(state.revision)"
     ]
     return own
+  }
+
+  /// The most revisions that are searched for the values that a rollback brings back.
+  private static let searchedRevisions: Int = 200
+
+  /// Returns true if each value that changes was live in some earlier revision.
+  ///
+  /// Another commit of the revision may have removed an override, so that undoing a default can't bring back its value.
+  private func onlyBringsBack(
+    _ result: LiveFiles, from files: LiveFiles, liveIn timeline: TimelineReader
+  ) async throws -> Bool {
+    guard let old: KeySpace = try await history.keys(of: files),
+      let new: KeySpace = try await history.keys(of: result)
+    else { return false }
+    var unseen: [KeySpaceDiff.Change] = KeySpaceDiff(from: old, to: new).changes
+    // An older secret may have been replaced because it leaked.
+    guard !unseen.contains(where: { $0.new?.secret != nil }) else { return false }
+    for age in 1...Self.searchedRevisions where !unseen.isEmpty {
+      guard let state: SourceTimeline.State = try await timeline.state(age: age),
+        let earlier: KeySpace = try await history.keys(of: state.files)
+      else { break }
+      unseen.removeAll { earlier[$0.key].hasValue(of: $0.new) }
+    }
+    return unseen.isEmpty
   }
 
   /// Refuses to undo a revision in place of one commit if another commit may have rotated a secret in it.
