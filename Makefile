@@ -196,7 +196,7 @@ failures: setup build ## Inject failures, and time how soon each is reported.
 kubernetes: setup build ## Run the chart under a real control plane. FORMER=BINARY is the release to upgrade from.
 	@FROM=$(FROM) FORMER='$(abspath $(FORMER))' Scripts/scenario.sh Install/control-plane
 	@FORMER='$(abspath $(FORMER))' Scripts/scenario.sh Install/chart-secrets
-	@Scripts/scenario.sh Install/production-preset
+	@FROM=$(FROM) FORMER='$(abspath $(FORMER))' Scripts/scenario.sh Install/production-preset
 	@Scripts/scenario.sh Install/chart-recovery
 	@CONTROL_PLANE=1 Scripts/manual.py $(DEBUG_BINARY) Documentation/operate/kubernetes.md
 	@CONTROL_PLANE=1 Scripts/manual.py $(DEBUG_BINARY) Documentation/services/configmaps.md

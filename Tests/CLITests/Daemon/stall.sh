@@ -11,7 +11,7 @@ holder() { [[ $(configsync get /.configsync/sources/acme/lease) = *":${pids[$1]}
 background active "$program" run --repo "$url" --source acme --mirror-dir "$work/active" --interval 200ms --lease-ttl 3s \
   --stall-timeout 3s --listen-metrics "127.0.0.1:${ports[3]}"
 eventually holder active
-background standby "$program" run --repo . --source acme --interval 200ms --lease-ttl 3s
+background standby "$program" run --repo . --source acme --rev main --interval 200ms --lease-ttl 3s
 logs standby "${pids[active]}"
 eventually livez 200
 

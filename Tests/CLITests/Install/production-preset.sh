@@ -58,6 +58,14 @@ run:
     sources: [{name: acme, url: "git://10.77.0.1/repository", interval: 2s}]
 END
 kubectl create secret generic git --from-file token --from-file "sealing.key=$key" >/dev/null
+# FORMER=BINARY is release FROM. Its preset must upgrade with the same values.
+if [ -n "${FORMER:-}" ] && git -C "$project" cat-file -e "$FROM:Packaging/helm/configsync/presets/production.yaml"; then
+  git -C "$project" archive "$FROM" Packaging/helm | tar -x
+  chart=Packaging/helm/configsync release --set image.tag=former
+  settle
+  retry is_healthy
+  passed "the preset of $FROM is healthy"
+fi
 release
 grep -q 'CONFIGSYNC_RELAYS=https://configsync-relay.acme.svc:2391' helm.log
 settle

@@ -82,11 +82,12 @@ curl -fsS "$first/config/v1/production/images/logo.bin?raw" | cmp - production/i
 responds 200 '"1.10"' "$first$api?minRevision=1&maxStale=0s"
 responds 503 minRevision "$first$api?minRevision=1000000"
 
-# A web page can't read a response. With --trust-local, its request is refused, too.
-responds 200 '' -H 'Origin: https://example.com' "$first$api"
-responds 405 '' -X OPTIONS -H 'Origin: https://example.com' -H 'Access-Control-Request-Method: GET' "$first$api"
-responds 403 --trust-local -H 'Origin: https://example.com' "$second$api"
-responds 403 --trust-local -H 'Host: example.com' "$second$api"
+# A web page is refused, with or without --trust-local.
+for url in "$first" "$second"; do
+  responds 403 --cors -H 'Origin: https://example.com' "$url$api"
+  responds 403 --cors -X OPTIONS -H 'Origin: https://example.com' -H 'Access-Control-Request-Method: GET' "$url$api"
+  responds 403 --host-whitelist -H 'Host: example.com' "$url$api"
+done
 responds 200 '' -H 'Host: localhost' "$second$api"
 responds 200 '"1.10"' --unix-socket "$work/http.sock" -H 'Host: relay' "http://localhost$api"
 
