@@ -111,7 +111,7 @@ restore() { # SNAPSHOT
 
   # The backup job puts its namespace in each file's name.
   local origin=''
-  if [[ $1 =~ -backup-[0-9TZ-]+\.([a-z0-9-]+)\.snapshot$ ]]; then origin=${BASH_REMATCH[1]}; fi
+  if [[ $1 =~ -backup-[0-9T.]+Z\.([a-z0-9-]+)\.snapshot$ ]]; then origin=${BASH_REMATCH[1]}; fi
   [ "$origin" != "$(field "statefulset/$name" .metadata.namespace)" ] || origin=''
   [ -z "$force" ] || origin=--force
 
