@@ -55,7 +55,7 @@ final class Session: Sendable {
     status.detail =
       "this cluster admits only its administrator until permissions are enabled, as by 'configsync bootstrap finish' (Helm chart: auth.permissions.enabled)"
       + (certified.map {
-        ". --initial-admin does not name this certificate's user, \(TokenRefusal.quoted($0.description))"
+        ". This certificate's user is \(TokenRefusal.quoted($0.description))"
       } ?? "")
     throw status
   }

@@ -65,10 +65,11 @@ import Testing
   }
 
   @Test(arguments: [
-    (["p": "x: 1\n"], ["base": "y: 1\nzone: bad\n"], ["/p/app/zone"]),
+    (["p": "lane: own\n"], ["base": "lane: old\nzone: bad\n"], ["/p/app/zone"]),
+    (["p": "zone: own\n"], ["base": "lane: bad\n"], ["/p/app/lane"]),
     (
-      ["base": "y: 1\nlane: draft\n"], ["p": "x: 1\nzone: own\nlane: bad\n"],
-      ["/db/a", "/db/b", "/p/app/lane"]
+      ["base": "lane: old\nmode: draft\n"], ["p": "zone: own\nlane: own\nmode: bad\n"],
+      ["/db/a", "/db/b", "/p/app/mode"]
     ),
   ])
   func oneCommitOfARevisionReturnsOnlyToValuesThatWereLive(
@@ -82,9 +83,9 @@ import Testing
     try shop.git.write([
       "configsync.yaml": "apiVersion: configsync/v1\nroot: config\nlayers: {p: [base]}\n"
     ])
-    _ = try commit(["base": "y: 1\n", "p": "x: 1\n"])
+    _ = try commit(["base": "lane: old\n", "p": "zone: own\n"])
     try await shop.reconcile()
-    _ = try commit(["p": "x: 1\nzone: own\n"])
+    _ = try commit(["p": "zone: own\nlane: own\n"])
     try await shop.reconcile()
     try await shop.ship("db/a", "[")
     try shop.write("db/b", "new")

@@ -138,7 +138,7 @@ extension RollbackPlanner {
     }
     own.goal = .revert(state.files, previous: without)
     own.notes = [
-      "\(commit.short) went live with other commits, so its keys return to \(isSeparate ? "their values" : "values that were live") before revision \(state.revision)"
+      "\(commit.short) went live with other commits, so \(isSeparate ? "its keys" : "the definitions that it edited") return to their values before revision \(state.revision)"
     ]
     return own
   }
@@ -146,7 +146,7 @@ extension RollbackPlanner {
   /// The most revisions that are searched for the values that a rollback brings back.
   private static let searchedRevisions: Int = 200
 
-  /// Returns true if each value that changes was live in some earlier revision.
+  /// Returns true if each key that changes is removed, or gets a value that was live in some earlier revision.
   ///
   /// Another commit of the revision may have removed an override, so that undoing a default can't bring back its value.
   private func onlyBringsBack(
@@ -155,7 +155,9 @@ extension RollbackPlanner {
     guard let old: KeySpace = try await history.keys(of: files),
       let new: KeySpace = try await history.keys(of: result)
     else { return false }
-    var unseen: [KeySpaceDiff.Change] = KeySpaceDiff(from: old, to: new).changes
+    var unseen: [KeySpaceDiff.Change] = KeySpaceDiff(from: old, to: new).changes.filter {
+      $0.new != nil
+    }
     // An older secret may have been replaced because it leaked.
     guard !unseen.contains(where: { $0.new?.secret != nil }) else { return false }
     for age in 1...Self.searchedRevisions where !unseen.isEmpty {
