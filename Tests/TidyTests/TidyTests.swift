@@ -192,6 +192,9 @@ import Testing
     "configsync/Rollouts/RolloutControl.swift",
   ]
 
+  private static let groups: [String] = [
+    "Client", "Config", "Console", "Member", "Model", "Relay", "Shared",
+  ]
   private static let fileLines = 400
   private static let functionLines = 60
   /// Words that say nothing in the name of a type (STYLE.md, section 5).
@@ -218,7 +221,6 @@ import Testing
 
   /// Returns the files of all targets but the tests. Each path begins with its target's name.
   private static func targetSources() throws -> [Source] {
-    let groups: [String] = ["Client", "Config", "Console", "Member", "Relay", "Shared"]
     let grouped: [Source] = try groups.flatMap { try sources(in: "Sources/\($0)") }
     let command: [Source] = try sources(in: "Sources").filter { !groups.contains($0.target) }
     let support: [Source] = try sources(in: "Tests").filter {
@@ -245,6 +247,27 @@ import Testing
       }
     }
     #expect(targets == Set(Self.imports.keys), "the list names the targets that there are")
+  }
+
+  @Test func noTwoGroupsImportEachOther() throws {
+    let sources: URL = Self.root.appendingPathComponent("Sources")
+    var groups: [String: String] = [:]
+    for group in Self.groups {
+      let path: String = sources.appendingPathComponent(group).path
+      for target in try FileManager.default.contentsOfDirectory(atPath: path) {
+        groups[target] = group
+      }
+    }
+    var imported: [String: Set<String>] = [:]
+    for (target, modules) in Self.imports {
+      guard let group: String = groups[target] else { continue }
+      imported[group, default: []].formUnion(modules.compactMap { groups[$0] }.filter { $0 != group })
+    }
+    // A cycle remains after all groups that import no remaining one are removed.
+    while let leaf = imported.first(where: { $0.value.isDisjoint(with: imported.keys) }) {
+      imported[leaf.key] = nil
+    }
+    #expect(imported.keys.sorted() == [])
   }
 
   /// Logic in the CLI has no unit tests. `Operations` decides where a commit goes, and whether it is live.
