@@ -203,6 +203,8 @@ targets += module(
     grpcProtobuf, grpcTransport, lifecycle, logging, metrics, nioCore, nioLocks,
   ], testing: [metricsTesting])
 targets += module(
+  "Administration", in: .client, ["ConfigSyncClient", "RecordModel", "Records", "StoreModel"])
+targets += module(
   "ConfigSyncProvider", in: .client, ["ConfigSyncClient", configuration, lifecycle],
   testing: [configurationTesting])
 targets += module(
@@ -234,6 +236,7 @@ targets += module(
 targets += module(
   "Daemon", in: .config,
   [
+    "Administration",
     "Checkout", "HostSystem", "TextCoding", "Compiler", "ConfigModel", "RecordModel",
     "ConfigSyncClient",
     "GRPCServer",
@@ -283,6 +286,7 @@ targets += module(
 targets += module(
   "Bootstrap", in: .top,
   [
+    "Administration",
     "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient", "Checkout", "Daemon",
     "Encryption",
     "GitSource",
@@ -296,6 +300,7 @@ targets += module(
 targets += module(
   "ChartJobs", in: .top,
   [
+    "Administration",
     "ConfigModel", "ConfigSyncClient", "Identity", "KeyServices", "KubernetesAPI", "OutboundHTTP",
     "RecordModel", "StoreModel",
   ])
@@ -311,6 +316,7 @@ targets += module(
 targets += module(
   "Console", in: .console,
   [
+    "Administration",
     "OpenID", "TextCoding", "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel",
     "RecordModel",
     "ConfigSyncClient", "Checkout", "Daemon",
@@ -349,7 +355,7 @@ targets += [
       "GitSource",
       "CProcess", "Encryption", "HostProcess", "HostSystem", "Identity", "JSONSchema", "Jsonnet",
       "KeyServices", "OutboundHTTP",
-      "Operations", "Reconciler", "Sealing",
+      "Administration", "Operations", "Reconciler", "Sealing",
       "BugReport", "Importer", "Console", "MemberConsole", "Server", "Sidecar", "Records",
       "StoreModel",
       "Bootstrap", "ChartJobs", "KubernetesSink", "Relay", "ServerSettings", "GRPCServer", nioHTTP1,

@@ -1,8 +1,10 @@
+import Administration
 import Checkout
 import Compiler
 import ConfigSyncClient
 import Daemon
 import Foundation
+import Reconciler
 import RecordModel
 import Records
 import StoreModel
@@ -134,7 +136,7 @@ package struct BootstrapFinish: Sendable {
     let report: HealthReport = try await client.healthReport(
       of: client.health(depth: .data),
       sources: RecordReader(EtcdRecordStore(client, reading: .linearizable)).statuses(), user: nil,
-      consistency: .linearizable)
+      consistency: .linearizable, now: ReconcilerClock.system.now())
     // On a new disk, an old script would restore a single member from the old snapshot.
     if report.cluster.isHealthy { try directory.removeRestoreScripts(of: state) }
     // A revoked certificate must not get the secrets that a restored source catches up with.

@@ -85,6 +85,7 @@ import Testing
       "HostSystem", "NIOConcurrencyHelpers",
       "Crypto", "Logging", "ServiceLifecycle", "StoreModel",
     ],
+    "Administration": ["ConfigSyncClient", "RecordModel", "Records", "StoreModel"],
     "ConfigSyncProvider": ["ConfigSyncClient", "Configuration", "Foundation", "ServiceLifecycle"],
     "Sidecar": [
       "Logging", "HostProcess", "HostSystem", "ConfigModel", "RecordModel", "ConfigSyncClient",
@@ -97,6 +98,7 @@ import Testing
       "Reconciler", "RecordModel", "Sealing", "StoreModel",
     ],
     "Daemon": [
+      "Administration",
       "Checkout", "Crypto",
       "HostSystem", "TextCoding", "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient",
       "Foundation",
@@ -128,6 +130,7 @@ import Testing
       "TextCoding",
     ],
     "Bootstrap": [
+      "Administration",
       "Checkout", "Reconciler", "StoreModel", "Crypto",
       "Compiler", "ConfigModel", "RecordModel", "ConfigSyncClient", "Daemon", "Encryption",
       "Foundation",
@@ -136,6 +139,7 @@ import Testing
     ],
     "KubernetesAPI": ["Foundation", "HostSystem", "KeyServices", "OutboundHTTP", "RecordModel"],
     "ChartJobs": [
+      "Administration",
       "ConfigModel", "ConfigSyncClient", "Foundation", "Identity", "KeyServices", "KubernetesAPI",
       "OutboundHTTP", "RecordModel", "StoreModel",
     ],
@@ -146,6 +150,7 @@ import Testing
       "MetricsText", "OutboundHTTP", "Sidecar", "Crypto", "Records", "StoreModel",
     ],
     "configsync": [
+      "Administration",
       "Checkout", "Operations",
       "Bootstrap", "ChartJobs", "KubernetesSink", "GRPCServer", "NIOHTTP1",
       "OpenID", "HostProcess", "HostSystem", "TextCoding", "ArgumentParser", "CacheStorage",
@@ -158,6 +163,7 @@ import Testing
       "Relay", "ServerSettings", "HostNetwork",
     ],
     "Console": [
+      "Administration",
       "Checkout", "Operations",
       "OpenID", "TextCoding", "BinaryCoding", "CWebFiles", "CZlib", "Compiler", "ConfigModel",
       "RecordModel",
@@ -261,7 +267,8 @@ import Testing
     var imported: [String: Set<String>] = [:]
     for (target, modules) in Self.imports {
       guard let group: String = groups[target] else { continue }
-      imported[group, default: []].formUnion(modules.compactMap { groups[$0] }.filter { $0 != group })
+      imported[group, default: []].formUnion(
+        modules.compactMap { groups[$0] }.filter { $0 != group })
     }
     // A cycle remains after all groups that import no remaining one are removed.
     while let leaf = imported.first(where: { $0.value.isDisjoint(with: imported.keys) }) {

@@ -1,3 +1,4 @@
+import Administration
 import ConfigSyncClient
 
 /// The decisions of `bootstrap`, saved as `bootstrap.json`.

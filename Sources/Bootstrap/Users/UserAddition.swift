@@ -1,3 +1,4 @@
+import Administration
 import Checkout
 import Compiler
 import ConfigModel

@@ -1,3 +1,4 @@
+import Administration
 import Compiler
 import ConfigModel
 import ConfigSyncClient

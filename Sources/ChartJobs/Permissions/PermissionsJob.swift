@@ -1,3 +1,4 @@
+import Administration
 import ConfigModel
 package import ConfigSyncClient
 import RecordModel

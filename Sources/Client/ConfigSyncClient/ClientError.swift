@@ -22,7 +22,7 @@ public struct ClientError: Error, Hashable, Sendable, CustomStringConvertible {
   /// True if the endpoint's host name has no address.
   package var isUnresolved: Bool = false
 
-  init(
+  package init(
     _ kind: Kind, _ description: String, cause: FailureCause = .other, compactRevision: Int64? = nil
   ) {
     self.kind = kind

@@ -1,3 +1,4 @@
+import Administration
 import Checkout
 import ConfigSyncClient
 import Daemon
@@ -16,7 +17,7 @@ extension ConfigClient {
       let sources: [SourceStatus] = try await records(cluster.consistency).statuses()
       return try await healthReport(
         of: cluster, sources: cluster.hasLeader ? markingUnattendedRollouts(in: sources) : sources,
-        user: user, consistency: cluster.consistency)
+        user: user, consistency: cluster.consistency, now: ReconcilerClock.system.now())
     } catch let error as ClientError where !cluster.isHealthy {
       return HealthReport(
         cluster: cluster, records: .failed(reason: error.description),

@@ -1,3 +1,4 @@
+import Administration
 import ConfigSyncClient
 public import Reconciler
 public import RecordModel

@@ -1,3 +1,4 @@
+import Administration
 package import ConfigSyncClient
 import Daemon
 package import GRPCServer

@@ -1,6 +1,4 @@
-import Checkout
 package import ConfigSyncClient
-import Reconciler
 package import RecordModel
 package import Records
 package import StoreModel
@@ -12,7 +10,7 @@ extension ConfigClient {
   /// - Parameter user: the caller's name, with which etcd and earlier releases list its roles.
   package func healthReport(
     of cluster: ClusterHealth, sources: [SourceStatus], user: String?,
-    consistency: ClientConsistency
+    consistency: ClientConsistency, now: Int64
   ) async throws -> HealthReport {
     let reports: ReadableReports = try await readableReports(user: user, consistency: consistency)
     var unchecked: [String] = reports.unchecked
@@ -21,7 +19,6 @@ extension ConfigClient {
     var origin = StoreOrigin()
     // The request needs a quorum, whose loss is a problem of its own.
     if cluster.hasLeader { origin = try await self.origin() }
-    let now: Int64 = ReconcilerClock.system.now()
     var consumers: [ConsumerRecord]? = reports.consumers
     if let known = consumers {
       consumers = try await addingCommits(to: known, consistency: consistency)

@@ -1,5 +1,7 @@
 import EtcdProtos
 import GRPCCore
+import StoreModel
+import SwiftProtobuf
 
 /// A member's status as another member has found it. `PeersResponse` describes the fields.
 package struct ClientPeer: Sendable {
@@ -9,6 +11,19 @@ package struct ClientPeer: Sendable {
 }
 
 extension ConfigClient {
+  /// Returns the members as a quorum confirms them. A single member may be behind.
+  package func confirmedMembers() async throws -> [ClientMember] {
+    let request: Etcdserverpb_MemberListRequest = .with { $0.linearizable = true }
+    do {
+      return try await repeatable { [self] connection in
+        try await Etcdserverpb_Cluster.Client(wrapping: connection.client)
+          .memberList(request, metadata: .requiringLeader, options: options)
+      }.members.map(ClientMember.init)
+    } catch let error as ClientError where error.cause == .timedOut {
+      throw ClientError(.unreachable, "no quorum has confirmed the member list", cause: .noLeader)
+    }
+  }
+
   /// Asks one member for the status of all that it reaches. Returns none from etcd and from release 0.14.0.
   package func peers() async throws -> [ClientPeer] {
     try await repeatable { [self] connection in

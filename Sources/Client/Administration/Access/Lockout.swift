@@ -1,3 +1,4 @@
+package import ConfigSyncClient
 import RecordModel
 import StoreModel
 

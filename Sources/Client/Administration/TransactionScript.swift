@@ -1,3 +1,5 @@
+package import ConfigSyncClient
+
 /// A transaction in the text form of `etcdctl txn`. Its three parts are separated by empty lines:
 /// compares, operations if all compares hold, operations otherwise.
 package struct TransactionScript: Hashable {

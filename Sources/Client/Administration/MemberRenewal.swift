@@ -1,7 +1,5 @@
-import EtcdProtos
-import GRPCCore
+package import ConfigSyncClient
 import StoreModel
-import SwiftProtobuf
 
 /// The replacement of a member that has lost its data by a new one at the same peer URLs.
 ///
@@ -85,7 +83,9 @@ package struct MemberRenewal: Sendable {
     var wasListed: Bool = false
     var isInDoubt: Bool = false
     try await retrying(mustFinish: isInDoubt) {
-      guard try await confirmedMembers().contains(where: { $0.id == lost.id }) else { return }
+      guard try await client.confirmedMembers().contains(where: { $0.id == lost.id }) else {
+        return
+      }
       wasListed = true
       do {
         _ = try await client.removeMember(lost.id)
@@ -101,22 +101,9 @@ package struct MemberRenewal: Sendable {
     )
   }
 
-  /// Returns the members as a quorum confirms them. A single member may be behind.
-  private func confirmedMembers() async throws -> [ClientMember] {
-    let request: Etcdserverpb_MemberListRequest = .with { $0.linearizable = true }
-    do {
-      return try await client.repeatable { [client] connection in
-        try await Etcdserverpb_Cluster.Client(wrapping: connection.client)
-          .memberList(request, metadata: .requiringLeader, options: client.options)
-      }.members.map(ClientMember.init)
-    } catch let error as ClientError where error.cause == .timedOut {
-      throw ClientError(.unreachable, "no quorum has confirmed the member list", cause: .noLeader)
-    }
-  }
-
   private func addNewID() async throws -> (added: ClientMember, members: [ClientMember]) {
     try await retrying(mustFinish: true) {
-      let members: [ClientMember] = try await confirmedMembers()
+      let members: [ClientMember] = try await client.confirmedMembers()
       if let added = members.first(where: { $0.id != lost.id && $0.peerURLs == lost.peerURLs }) {
         return (added: added, members: members)
       }

@@ -1,3 +1,4 @@
+package import ConfigSyncClient
 import RecordModel
 
 /// The least-privilege roles that `auth init` creates for one source, and their users.
