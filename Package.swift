@@ -137,7 +137,7 @@ targets += module("MetricsText", in: .shared)
 targets += module("HostSystem", in: .shared)
 targets += module("HostNetwork", in: .shared, [nioCore, nioPosix])
 targets += module("HostProcess", in: .shared, ["CProcess", "HostSystem"])
-targets += module("JSONSchema", in: .config, ["ConfigModel"], testing: ["Compiler"])
+targets += module("JSONSchema", in: .model, ["ConfigModel"], testing: ["Compiler"])
 targets += module(
   "Jsonnet", in: .config, ["HostProcess", "HostSystem", "CJsonnet"], testing: ["jsonnet-worker"])
 targets += module(

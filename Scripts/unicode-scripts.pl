@@ -1,5 +1,5 @@
 #!/usr/bin/perl
-# Prints Sources/Config/JSONSchema/Pattern/ScriptTable.swift from the Unicode tables of this Perl.
+# Prints Sources/Model/JSONSchema/Pattern/ScriptTable.swift from the Unicode tables of this Perl.
 use strict;
 use warnings;
 use Unicode::UCD qw(prop_invlist prop_invmap prop_value_aliases);
