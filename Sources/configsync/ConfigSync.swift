@@ -149,7 +149,7 @@ struct ConfigSync: AsyncParsableCommand {
   private static func fail(
     _ message: String, status: Int32 = CommandFailure.Kind.unknown.rawValue
   ) -> Never {
-    if !message.isEmpty { printError(errorLine(ClusterOptions.addressing(message))) }
+    if !message.isEmpty { printError(errorLine(message)) }
     if !message.isEmpty || status == CommandFailure.Kind.unknown.rawValue,
       let note: String = ClusterOptions.contextNote
     {

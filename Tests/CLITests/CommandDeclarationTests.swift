@@ -1,3 +1,4 @@
+import Records
 import Testing
 
 @testable import ArgumentParser
@@ -12,6 +13,26 @@ struct CommandDeclarationTests {
     #expect(all.contains { $0 == ClusterOptions.self })
     for declaration in all {
       try declaration._validate(parent: nil)
+    }
+  }
+
+  /// `wait` covers all clusters of a group, so it needs only endpoints.
+  @Test func aSuggestionNamesItsClusterExactlyIfItsCommandTakesOne() {
+    var pending: [(words: String, command: any ParsableCommand.Type)] = [
+      ("configsync", ConfigSync.self)
+    ]
+    while let (words, command) = pending.popLast() {
+      let children = command.configuration.subcommands.filter { $0.configuration.shouldDisplay }
+      pending += children.map { (words + " " + $0._commandName, $0) }
+      guard children.isEmpty else { continue }
+      let takesCluster: Bool = declarations(in: command).contains { $0 == ClusterOptions.self }
+      let suggestion: String = "run '\(words)'"
+      #expect(
+        PrintedCommands(endpoints: "e").completing(suggestion)
+          == (takesCluster ? "run '\(words) --endpoints e'" : suggestion))
+      #expect(
+        PrintedCommands(context: "c").completing(suggestion).contains("--context c")
+          == (takesCluster && command != WaitCommand.self), "\(words)")
     }
   }
 

@@ -79,6 +79,8 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
   package var groups: [ConsumerGroup]?
   /// The relay whose summary has this record; nil if the instance has written it.
   package var relay: String?
+  /// True if the relay has lost the instance's connection. Its revision is then 0, which says nothing about its values.
+  package var isInterrupted: Bool?
   /// The number of instances that a summary has counted without naming them; nil for a named instance.
   package var instances: Int?
   /// The commits behind the revisions. Readers set it, whatever is stored.
@@ -117,6 +119,16 @@ extension ConsumerRecord {
       identified(key: $0.key, value: $0.value, lease: $0.lease)
     }
     .map(\.record).filter { $0.isJob != true }
+    // An instance that has moved to another relay stays in its previous one's summary for a while.
+    let connected: [String: [ConsumerRecord]] = Dictionary(
+      grouping: records.contains { $0.isInterrupted == true } ? records : [], by: \.instance)
+    records.removeAll { old in
+      old.isInterrupted == true
+        && connected[old.instance, default: []].contains {
+          $0.isInterrupted != true && $0.prefix == old.prefix
+            && $0.qualifiedName == old.qualifiedName
+        }
+    }
     if records.contains(where: { $0.isInTerminal == true }) {
       let visitors = Visitors(
         among: records, entries: items.compactMap { RecentInstance(key: $0.key, value: $0.value) })

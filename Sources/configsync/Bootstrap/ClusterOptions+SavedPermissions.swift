@@ -39,6 +39,7 @@ extension ClusterOptions {
       }
     }
     savedPermissions?.checkCertificates(in: &report)
+    report.completeCommands { ClusterOptions.addressing($0) }
     return report
   }
 

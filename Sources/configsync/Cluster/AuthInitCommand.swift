@@ -90,7 +90,10 @@ extension AuthCommand {
           [$0.role, holders[$0.role]?.joined(separator: ", ") ?? "-"]
         }
         printTable([["ROLE", "USERS"]] + rows.map { $0.map(printableLine) })
-        if isEnabled != true { print("run 'configsync auth enable' to enforce these permissions") }
+        if isEnabled != true {
+          print(
+            ClusterOptions.addressing("run 'configsync auth enable' to enforce these permissions"))
+        }
       }
     }
 

@@ -46,6 +46,7 @@ extension ClusterHealth {
 extension HealthReport {
   init(membersOnly cluster: ClusterHealth) {
     self.init(cluster: cluster, records: .skipped, now: ReconcilerClock.system.now())
+    completeCommands { ClusterOptions.addressing($0) }
   }
 }
 
@@ -54,7 +55,7 @@ extension HealthProblem {
   var lines: [String] {
     [printableLine(message)]
       + [detail, "fix: \(fix)"].compactMap {
-        $0.map { "  " + printableLine(ClusterOptions.addressing($0)) }
+        $0.map { "  " + printableLine($0) }
       }
   }
 

@@ -36,10 +36,13 @@ extension ClusterOptions {
       ? contextNote : nil
   }
 
-  /// Makes the commands in a message name a source, and the context with which this process has connected.
+  /// Makes the commands in a message name a source, and the cluster to which this process has connected.
   static func addressing(_ message: String, source: String? = nil) -> String {
-    PrintedCommands(source: source, context: firstUsed.withLock { $0?.contextName })
-      .completing(message)
+    let used: ResolvedConnection? = firstUsed.withLock { $0 }
+    return PrintedCommands(
+      source: source, context: used?.contextName,
+      endpoints: used?.overridesDefault == true ? used?.endpoints : nil
+    ).completing(message)
   }
 
   /// The cluster, for a question after the command has connected.

@@ -53,6 +53,8 @@ struct ResolvedConnection: Sendable {
   private(set) var isContextNamed: Bool = false
   /// True if only the current context has chosen the cluster.
   private(set) var isImplicit: Bool = false
+  /// True if endpoints were given that a command without them might not reach.
+  private(set) var overridesDefault: Bool = false
   private(set) var warnings: [String] = []
   /// The reason why the command must not connect. There are no endpoints then.
   private(set) var problem: String?
@@ -67,6 +69,7 @@ struct ResolvedConnection: Sendable {
     load: () throws(FileProblem) -> ContextFile?
   ) {
     settings = flags.overriding(variables)
+    overridesDefault = flags.endpoints != nil
     let named: String? = settings.context?.isEmpty == false ? settings.context : nil
     guard named != nil || defaultContext == .current else { return }
     do throws(FileProblem) {
@@ -76,6 +79,8 @@ struct ResolvedConnection: Sendable {
       }
       guard let name: String = named ?? file.current else { return }
       let found: (context: ClusterContext, warnings: [String]) = try file.context(named: name)
+      // An environment variable may have been set for only this command.
+      overridesDefault = settings.endpoints != nil
       if covers(found.context) {
         warnings = found.warnings
         otherContexts = settings.endpoints == nil ? file.otherClusters(inGroupOf: name) : []

@@ -21,7 +21,7 @@ extension Delivery {
     provider.caFile = git.gitCacert.isEmpty ? nil : git.gitCacert
     waiting = flags.wait ? .untilLive : form.isInteractive ? .interactive : .none
     timeout = flags.timeout?.duration ?? Self.defaultTimeout
-    tell = { printError("configsync: " + printableLine(ClusterOptions.addressing($0))) }
+    tell = { printError("configsync: " + printableLine($0)) }
   }
 }
 

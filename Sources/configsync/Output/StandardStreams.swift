@@ -1,10 +1,10 @@
 import Foundation
 
 /// Prints a line to standard error, after everything that was printed to standard output, so that a
-/// log of both has the right order.
+/// log of both has the right order. A command that the line suggests gets the cluster that this one has used.
 func printError(_ line: String) {
   fflush(nil)
-  writeToStandardError(line + "\n")
+  writeToStandardError(ClusterOptions.addressing(line) + "\n")
 }
 
 /// Writes text to standard error, in one write if the system allows that.

@@ -13,6 +13,8 @@ struct PrintedCommandsTests {
       "'configsync show abc' and 'configsync log'",
       "'configsync show abc --context c' and 'configsync log --context c'"
     ),
+    ("'configsync exec --prefix /a/ -- b'", "'configsync exec --prefix /a/ --context c -- b'"),
+    ("'configsync compact --help'", nil), ("error: configsync can't tell", nil),
     ("'configsync wait abc'", nil), ("'configsync validate'", nil),
     ("the configsync status page", nil), ("an open 'configsync status", nil),
   ])

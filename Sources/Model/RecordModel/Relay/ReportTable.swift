@@ -196,6 +196,7 @@ package struct ReportTable: Sendable {
     guard entry.isInterrupted else { return entry.report.records }
     func doubt(_ record: inout ConsumerRecord) {
       record.accepted?.revision = 0
+      record.isInterrupted = true
       if record.candidate?.verdict == .accepted { record.candidate?.verdict = .pending }
     }
     return entry.report.records.map { record in

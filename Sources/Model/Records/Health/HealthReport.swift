@@ -134,6 +134,19 @@ package struct HealthReport: Sendable {
     problemsBySource = Dictionary(grouping: problems, by: \.source)
   }
 
+  /// Lets the caller complete the commands that the problems suggest.
+  package mutating func completeCommands(with complete: (String) -> String) {
+    func completed(_ problem: HealthProblem) -> HealthProblem {
+      var problem: HealthProblem = problem
+      problem.fix = complete(problem.fix)
+      problem.detail = problem.detail.map(complete)
+      return problem
+    }
+    problems = problems.map(completed)
+    notices = notices.map(completed)
+    problemsBySource = Dictionary(grouping: problems, by: \.source)
+  }
+
   /// Removes the details of the problems of sources whose keys the user may not read. An operator's
   /// reason for a suspension quotes no key, and stays.
   package mutating func removeDetails(unless isReadable: (_ source: String) -> Bool) {
@@ -211,7 +224,7 @@ package struct HealthReport: Sendable {
           fix: ConsumerCommits.advice(for: rejecting), prefixes: rejecting.prefixes))
     }
     let behind: [ConsumerRecord] = consumers.filter { consumer in
-      guard consumer.obstacle == nil else { return false }
+      guard consumer.obstacle == nil, consumer.isInterrupted != true else { return false }
       let grace: Int64 =
         consumer.pending == nil ? HealthLimits.lagSeconds : HealthLimits.pendingSeconds
       return consumer.commits?.behindSince.flatMap(secondsSince1970(ofTimestamp:)).map {
@@ -259,6 +272,7 @@ package struct HealthReport: Sendable {
   ) -> HealthProblem? {
     let stranded: [ConsumerRecord] = consumers.filter {
       $0.accepted?.revision == 0 && $0.rejected == nil && $0.pending == nil
+        && $0.isInterrupted != true
     }
     guard !stranded.isEmpty, sources.allSatisfy({ $0.restore == nil })
     else { return nil }
