@@ -48,7 +48,7 @@ struct CommitReviewTests {
           _ = source.commit(files, by: Self.authors.randomElement(using: &random) ?? "")
         }
         let tip = try source.tip()
-        let review = CommitReview(of: source, cache: CompileCache())
+        let review = CommitReview(of: source, as: .gitAlone(CompileCache()))
         let isValid = try await review.judge(tip, after: live).keySpace != nil
         let report = try await reconciler(source, target).run(ReconcileOptions())
         #expect((report.head == tip) == isValid, "\(source.commits)")
@@ -72,7 +72,8 @@ struct CommitReviewTests {
     let merge = source.commit(
       ["configsync.yaml": owners, "a.yaml": "x: 2\n", "b.yaml": "z: 1\n"],
       parents: [branch, live], by: Self.authors[1])
-    let found = try await CommitReview(of: source, cache: CompileCache()).judge(merge, after: live)
+    let found = try await CommitReview(of: source, as: .gitAlone(CompileCache())).judge(
+      merge, after: live)
     #expect(found.diagnostics.map(\.code) == expected)
   }
 
@@ -82,7 +83,7 @@ struct CommitReviewTests {
     let first = source.commit(["configsync.yaml": owners, "a.yaml": "x: 1\n"], by: Self.authors[0])
     _ = source.commit(["configsync.yaml": owners, "a.yaml": "x: [\n"], by: Self.authors[0])
     let tip = source.commit(["configsync.yaml": owners, "a.yaml": "x: 2\n"], by: Self.authors[1])
-    let review = CommitReview(of: source, cache: CompileCache())
+    let review = CommitReview(of: source, as: .gitAlone(CompileCache()))
     for base in [first, nil] {
       let found = try await review.judge(tip, after: base)
       #expect(found.diagnostics.map(\.code) == [.ownerDenied])
@@ -94,7 +95,8 @@ struct CommitReviewTests {
       ["configsync.yaml": Self.settings[0], "a.yaml": "x: [\n"], by: Self.authors[1])
     let last = other.commit(
       ["configsync.yaml": Self.settings[0], "a.yaml": "x: 2\n"], by: Self.authors[1])
-    let found = try await CommitReview(of: other, cache: CompileCache()).judge(last, after: nil)
+    let found = try await CommitReview(of: other, as: .gitAlone(CompileCache())).judge(
+      last, after: nil)
     #expect(found.keySpace == nil && found.diagnostics.contains { $0.code == .ownerDenied })
     await #expect(throws: CommitReview.Failure.nothingNew(tip: first, base: tip)) {
       try await review.judge(first, after: tip)
@@ -115,7 +117,7 @@ struct CommitReviewTests {
     _ = commit("b.yaml", "y: [\n")
     let revert: CommitID = commit("a.yaml", "x: good\n", "Revert the change")
     let live: LiveFiles = try #require(
-      await CommitReview(of: source, cache: CompileCache()).liveFiles(at: revert))
+      await CommitReview(of: source, as: .gitAlone(CompileCache())).liveFiles(at: revert))
     #expect(live.commit == bad && live.reverts == [revert])
     let repair: CommitID = commit("b.yaml", "y: 2\n")
     let plan: ReconcilePlan = try await reconciler(source, ModelTarget()).plan(
@@ -129,7 +131,7 @@ struct CommitReviewTests {
     let settings = "apiVersion: configsync/v1\nroot: config\n"
     let first = source.commit(files.merging(["configsync.yaml": settings]) { $1 })
     let second = source.commit(files)
-    let review = CommitReview(of: source, cache: CompileCache())
+    let review = CommitReview(of: source, as: .gitAlone(CompileCache()))
     let found = try await review.judge(second, after: first)
     #expect(found.keySpace == nil && found.diagnostics.map(\.code) == [.configInvalid])
   }

@@ -82,7 +82,7 @@ struct MergeHistory {
     let report: ReconcileReport = try await reconciler(source, target).run(ReconcileOptions())
     let errors: [Diagnostic] = report.tipFindings ?? []
     if live != tip {
-      let review: CommitReview = CommitReview(of: source, cache: CompileCache())
+      let review: CommitReview = CommitReview(of: source, as: .gitAlone(CompileCache()))
       #expect(try await review.judge(tip, after: live).diagnostics == errors)
     }
     live = try #require(report.head)

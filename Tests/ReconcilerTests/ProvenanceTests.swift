@@ -102,11 +102,11 @@ struct ProvenanceTests {
     let included: [IncludedCommit] = try #require(applied.record.includes)
     #expect(included.map(\.facts.commit) == waiting)
     #expect(included.map(\.keys) == [[], ["/a/admins"], [], ["/a/admins", "/a/x"]])
-    var fates: [CommitFate] = []
+    var fates: [SourceOutcome] = []
     for commit in waiting {
-      fates.append(try await records.fate(ofCommit: commit.text, in: nil, searching: nil))
+      fates.append(try await records.outcome(of: commit.text, in: "default"))
     }
-    let live: CommitFate = .live(revision: applied.revision)
+    let live: SourceOutcome = .live(revision: applied.revision)
     #expect(fates == [.refused, live, .refused, live])
     let entries: [Int64: AuditEntry] = try await records.entries(at: [applied.revision])
     #expect(

@@ -172,8 +172,8 @@ struct RecordCostTests {
       if number == 61 || number == 120 { try await apply(source) }
     }
     _ = target.takeRead()
-    #expect(try await records.fate(ofCommit: old[0].text) == .superseded(revision: 2))
-    #expect(try await records.fate(ofCommit: old[50].text) == .removed)
+    #expect(try await records.outcome(of: old[0].text, in: "default") == .live(revision: 2))
+    #expect(try await records.outcome(of: old[50].text, in: "default") == .removed(revision: 52))
     #expect(target.takeRead().count { $0.kind == .commits } < 60)
   }
 

@@ -236,7 +236,7 @@ struct RestoreTests {
     try await gate.run()
     let records: RecordReader = StateReader(target: gate.target, source: "default").records
     #expect(gate.live == "0 0 0")
-    #expect(try await records.fate(ofCommit: broken.text, in: nil, searching: nil) == .refused)
+    #expect(try await records.outcome(of: broken.text, in: "default") == .refused)
   }
 
   @Test(arguments: [false, true]) func aPushFixesACatchUpWhoseSecretIsLost(isRebuilt: Bool)

@@ -45,7 +45,8 @@ struct RollbackTests {
 
     /// Validates the last commit without the store.
     func review() async throws -> Compilation {
-      try await CommitReview(of: source, cache: CompileCache()).judge(try source.tip(), after: nil)
+      try await CommitReview(of: source, as: .gitAlone(CompileCache())).judge(
+        try source.tip(), after: nil)
     }
   }
 

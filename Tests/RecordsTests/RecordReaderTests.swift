@@ -28,8 +28,9 @@ struct RecordReaderTests {
       #expect(try await reader.events(atMost: 5).count == 5)
       #expect(try await reader.latestCommits(5, of: nil).commits.count == 5)
       #expect(try await reader.commits(at: [head.revision, 5]).count == 1)
-      #expect(try await reader.fate(ofCommit: head.commit.text) == .live(revision: head.revision))
-      #expect(try await reader.fate(ofCommit: "fffffff") == .pending)
+      #expect(
+        try await reader.outcome(of: head.commit.text, in: "app") == .live(revision: head.revision))
+      #expect(try await reader.outcome(of: "fffffff", in: "app") == .unseen)
       #expect(try await reader.owner(of: Array("/app/x".utf8)) == "app")
       costs.append(store.takeBytes())
     }

@@ -34,8 +34,8 @@ struct RolloutStatusTests {
     try await status().problems(now: 0).map(\.cause)
   }
 
-  private func fate(_ number: Int) async throws -> CommitFate {
-    try await store.reader.fate(ofCommit: id(number).short)
+  private func fate(_ number: Int) async throws -> SourceOutcome {
+    try await store.reader.outcome(of: id(number).short, in: "app")
   }
 
   @Test func onlyAStallOrAFailureIsAProblem() async throws {
@@ -114,24 +114,8 @@ struct RolloutStatusTests {
     let revision: Int64 = try store.apply(2, source: "switches")
     #expect(try await fate(2) == .staged(RolloutStatus(source: "app", record: record)))
     #expect(
-      try await store.reader.fate(ofCommit: id(2).text, in: "switches") == .live(revision: revision)
+      try await store.reader.outcome(of: id(2).text, in: "switches") == .live(revision: revision)
     )
-  }
-
-  @Test func aSourceOfTheSameRepositoryMayNotHaveSeenTheCommitYet() async throws {
-    var head: CommitRecord = store.record(1)
-    head.directory = "services"
-    try store.apply(1)
-    try store.put(head, at: ReservedKeys.commits(of: "app") + id(1).text)
-    try store.apply(2, source: "switches")
-    for source in ["app", "switches"] {
-      try store.put(
-        RegistrationRecord(instance: "a", repository: "config.git", branch: "main"),
-        at: ReservedKeys.registration(of: source))
-    }
-    #expect(try await fate(2) == .undecided(source: "app"))
-    try store.refuse(2, parent: 1)
-    #expect(try await fate(2) == .refused)
   }
 
   @Test func theJSONHasTheDocumentedFields() throws {

@@ -193,9 +193,7 @@ import Testing
 
   /// The files of the CLI that read a commit's fate. None of them delivers a commit, and the list must not grow.
   private static let fateReaders: [String] = [
-    "configsync/Audit/HistoryPoint+Resolving.swift",
-    "configsync/Audit/ShowCommand.swift",
-    "configsync/Rollouts/RolloutControl.swift",
+    "configsync/Rollouts/RolloutControl.swift"
   ]
 
   private static let groups: [String] = [
@@ -283,7 +281,7 @@ import Testing
     for source in try Self.targetSources() where source.target == "configsync" {
       let decides: Bool = source.lines.contains {
         $0.mentions(
-          "CommitFate", ".fate(", "CommitTracker", "PeerSources", "ReachedSources",
+          "SourceOutcome", ".outcome(of: commit", ".evidence(", "ChangePlan", "ReachedSources",
           "ChangeForecast",
           "LiveCheck", "DeliveryBranch", "RollbackPlanner(", ".push(")
       }

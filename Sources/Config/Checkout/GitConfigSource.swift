@@ -226,6 +226,14 @@ public struct GitConfigSource: ConfigSource {
     return .trusted(Signer(key: "the merger's key", addresses: ["merger@configsync.invalid"]))
   }
 
+  public func sourceDirectories(changedBy commit: CommitID) async throws -> [String]? {
+    try repository.sourceDirectories(changedBy: commit)
+  }
+
+  public func recentCommits(limit: Int) async throws -> [(commit: CommitID, nearest: CommitID)] {
+    directory == nil ? [] : try await history.recentCommits(from: latestCommit(), limit: limit)
+  }
+
   public func isCleanMerge(_ facts: CommitFacts) async throws -> Bool {
     // For a source in a directory, `facts` may skip the first parent.
     let parents: [CommitID] = try repository.facts(of: facts.commit).parents

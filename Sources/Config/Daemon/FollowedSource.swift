@@ -58,7 +58,8 @@ public struct FollowedSource: Sendable {
       let client: ConfigClient = process.client
       async let _: Void = PresencePublisher(
         presence, of: process, repository: repository, interval: interval,
-        hasOwnRollout: rollout.settings != nil, checkout: checkout
+        hasOwnRollout: rollout.settings != nil, requiresSignatures: options.requiresSignatures,
+        checkout: checkout
       ).run()
       // A standby reconciler reads no secrets, but needs a valid token when it takes over.
       async let _: Void = keepVaultTokenValid()

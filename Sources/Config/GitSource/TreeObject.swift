@@ -46,6 +46,29 @@ final class TreeObject {
     return edits
   }
 
+  /// Returns the ID of a file; nil if the directory has none of that name.
+  func file(named name: String) -> String? {
+    guard let entry = git_tree_entry_byname(handle, name), Self.kind(of: entry) == .file else {
+      return nil
+    }
+    return GitRepository.hexadecimal(git_tree_entry_id(entry))
+  }
+
+  /// Returns the subdirectories that are new or changed, each with the ID of its earlier version.
+  func changedDirectories(since old: TreeObject?) -> [(new: Entry, old: String?)] {
+    (0..<count).compactMap { index in
+      guard Self.kind(of: self[index]) == .folder else { return nil }
+      let before: OpaquePointer? = old.flatMap {
+        git_tree_entry_byname($0.handle, git_tree_entry_name(self[index]))
+      }
+      guard let before, Self.kind(of: before) == .folder else { return (entry(at: index), nil) }
+      guard git_oid_equal(git_tree_entry_id(before), git_tree_entry_id(self[index])) == 0 else {
+        return nil
+      }
+      return (entry(at: index), GitRepository.hexadecimal(git_tree_entry_id(before)))
+    }
+  }
+
   private subscript(_ index: Int) -> OpaquePointer? { git_tree_entry_byindex(handle, index) }
 
   private func entry(at index: Int) -> Entry {

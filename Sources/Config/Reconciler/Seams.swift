@@ -40,6 +40,11 @@ public protocol ConfigSource: Sendable {
   func resolve(_ revision: String) async throws -> CommitID
   /// Returns true if a merge commit has exactly the files that Git gives it without help.
   func isCleanMerge(_ facts: CommitFacts) async throws -> Bool
+  /// See `CommitReach.directories`. The default is nil.
+  func sourceDirectories(changedBy commit: CommitID) async throws -> [String]?
+  /// For a source in a directory, returns the branch's latest commits, newest first. Each has the source's own last
+  /// commit up to it. The default is none.
+  func recentCommits(limit: Int) async throws -> [(commit: CommitID, nearest: CommitID)]
   /// Runs `body` with a source that has all history available, and that shares no locks with this one.
   func withWholeHistory(_ body: @Sendable (any ConfigSource) async throws -> Void) async throws
 }
@@ -103,6 +108,12 @@ extension ConfigSource {
   public var withoutFetching: any ConfigSource { self }
 
   public func closeFiles() {}
+
+  public func sourceDirectories(changedBy commit: CommitID) async throws -> [String]? { nil }
+
+  public func recentCommits(limit: Int) async throws -> [(commit: CommitID, nearest: CommitID)] {
+    []
+  }
 
   public func isCleanMerge(_ facts: CommitFacts) async throws -> Bool { false }
 

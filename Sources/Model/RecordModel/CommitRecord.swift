@@ -109,6 +109,19 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   package var isUnrelated: Bool = false
   /// The last `secrets.repository` that the source was given; nil if it never was.
   package var secretRepository: String?
+  package var reach: CommitReach?
+  /// The commits that the revision has undone, fully or in part, among those that its messages name.
+  package var reverts: [RevertedCommit]?
+  /// For the first commit after a force push: the commits of all later revisions are no longer on the branch.
+  package var discardsAfter: Int64?
+  /// The latest earlier revision that may be a reversal, so that readers can skip those in between; 0 if there is none.
+  /// Nil in records of 0.15.0 and earlier.
+  package var previousReversal: Int64?
+
+  /// True if the revision has undone or discarded an earlier commit.
+  package var isReversal: Bool {
+    undoes?.isEmpty == false || reverts != nil || discardsAfter != nil
+  }
 
   /// The stored `directory` of a source with a scope. No directory can have this name, so a reconciler of 0.13.0
   /// stops, instead of ignoring the scope.
@@ -183,7 +196,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     case appliedAt, prefix, signer, freezeOverride, branch, counts, earlier, credits, access,
       secrets, changes, lineage, rollout, directory, provenance, delegated, baseRevision, files,
       undoes, includes, replayEnd, gapEnd, cluster, holdsConsumers, sourceDirectory, declaredPrefix,
-      unmatched, released, changesScope, staged, unrelated, secretRepository
+      unmatched, released, changesScope, staged, unrelated, secretRepository, reach, reverts,
+      discardsAfter, previousReversal
   }
 
   public init(from decoder: any Decoder) throws {
@@ -222,6 +236,10 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     replayEnd = try container.decodeIfPresent(CommitID.self, forKey: .replayEnd)
     gapEnd = try container.decodeIfPresent(String.self, forKey: .gapEnd)
     cluster = try container.decodeIfPresent(String.self, forKey: .cluster)
+    reach = try container.decodeIfPresent(CommitReach.self, forKey: .reach)
+    reverts = try container.decodeIfPresent([RevertedCommit].self, forKey: .reverts)
+    discardsAfter = try container.decodeIfPresent(Int64.self, forKey: .discardsAfter)
+    previousReversal = try container.decodeIfPresent(Int64.self, forKey: .previousReversal)
   }
 
   public func encode(to encoder: any Encoder) throws {
@@ -261,6 +279,10 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     try container.encodeIfPresent(replayEnd, forKey: .replayEnd)
     try container.encodeIfPresent(gapEnd, forKey: .gapEnd)
     try container.encodeIfPresent(cluster, forKey: .cluster)
+    try container.encodeIfPresent(reach, forKey: .reach)
+    try container.encodeIfPresent(reverts, forKey: .reverts)
+    try container.encodeIfPresent(discardsAfter, forKey: .discardsAfter)
+    try container.encodeIfPresent(previousReversal, forKey: .previousReversal)
   }
 }
 

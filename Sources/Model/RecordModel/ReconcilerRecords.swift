@@ -25,6 +25,8 @@ package struct RegistrationRecord: Hashable, Sendable, Codable {
   package var retirement: Retirement?
   /// True if the reconciler's config file stages the source's commits; nil otherwise.
   package var hasOwnRollout: Bool?
+  /// True if the reconciler requires signatures, whatever the repository says; nil otherwise.
+  package var requiresSignatures: Bool?
   /// For `configsync dev`: the revision of the checkout that it follows, `HEAD` or a branch. Nil for other reconcilers.
   package var checkout: String?
 

@@ -78,10 +78,9 @@ extension ConfigClient {
     guard name != String(revision), let commit: CommitID = HistoryPoint.commit(named: name) else {
       return revision
     }
-    let tracker = CommitTracker(
-      of: commit.text, in: nil, records: records(),
-      clone: try? GitRepository(environment("REPO", ".")))
-    for source in try await tracker.laggingSources()
+    guard try await records().sources().count > 1 else { return revision }
+    let clone: GitRepository? = try? GitRepository(environment("REPO", "."))
+    for source in try await CommitWait.pendingSources(of: commit, in: records(), clone: clone)
     where try await records().sources(publishing: keys).contains(source) {
       throw CommandFailure(
         .no, "source \(source) has not applied \(commit.short): see 'configsync status'")
@@ -105,7 +104,7 @@ extension ConfigClient {
     }
     do {
       return try await revision(named: name, of: source)
-    } catch HistoryResolver.Failure.notApplied(let commit, .pending) {
+    } catch HistoryResolver.Failure.notApplied(let commit, .unseen) {
       let timeline = try await TimelineReader(
         of: source, in: records(), through: revision(named: name))
       guard try await timeline.state(age: 0) != nil else { return nil }

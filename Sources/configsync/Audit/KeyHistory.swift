@@ -57,18 +57,10 @@ struct KeyHistory: Sendable {
     let trail: KeyTrail = try await records.trail(
       of: key, before: horizon + 1, in: try await records.sources(publishing: KeySpan(key: key)),
       limit: KeyHistory.limit - versions.count)
-    let found: [Version] = try await HistoryReader(of: records, repository: repository).versions(
-      of: key, along: trail, before: horizon + 1, readableAt: compacted
-    ) { [compacted] revision in
-      guard revision >= compacted,
-        let item: ClientItem = try await client.range(.key(key), at: revision, secrets: .hidden)
-          .items.first
-      else { return [] }
-      return [
-        Version(revision: item.modRevision, value: .stored(item.value)),
-        Version(revision: item.createRevision, value: .compacted),
-      ]
-    }
+    let found: [Version] = try await HistoryReader(
+      of: records, through: ReadableStore(client: client, compacted: compacted),
+      compiling: repository.compiler(of: records)
+    ).versions(of: key, along: trail, before: horizon + 1, readableAt: compacted)
     versions += found
     undecided = trail.undecided.filter { revision in !found.contains { $0.revision == revision } }
   }

@@ -34,15 +34,15 @@ struct PrintedPastValue: Encodable {
   }
 }
 
-extension HistoryReader {
+extension RepositoryOptions {
   /// Takes compacted values from the repository that `--repo` names, or that the current directory is in.
-  init(of records: RecordReader, repository options: RepositoryOptions) {
+  func compiler(of records: RecordReader) -> HistoryReader.Compile {
     let cache = CompileCache()
     var repository: GitRepository?
-    self.init(of: records) { files, source in
+    return { files, source in
       // The current directory need not be a repository.
       repository =
-        try repository ?? (options.repo == "." ? try? options.openNearest() : options.openNearest())
+        try repository ?? (repo == "." ? try? openNearest() : openNearest())
       guard let repository else { return nil }
       // The filter of that time counts, so that the history of keys survives a split.
       var record: CommitRecord? = try await records.commit(files.commit, of: source)?.record

@@ -24,7 +24,7 @@ struct RevisionPatch: Encodable {
     let records: RecordReader = client.records()
     let now: Int64 = try await client.range(.key(Array(ReservedKeys.sources.utf8))).revision
     let entries: [Int64: AuditEntry] = try await records.entries(at: Set(changes.map(\.revision)))
-    let history = HistoryReader(of: records, repository: repository)
+    let compile: HistoryReader.Compile = repository.compiler(of: records)
     var patches: [RevisionPatch] = []
     for change in changes {
       var patch = RevisionPatch(change: change)
@@ -32,10 +32,11 @@ struct RevisionPatch: Encodable {
       do {
         var found: RevisionChanges = try await RevisionChanges(
           at: change.revision, now: now, entry: entry,
-          hasRecord: entry != nil || change.decision != nil, user: user, in: client)
-        found.keep { selection?.contains($0) != false }
+          hasRecord: entry != nil || change.decision != nil, user: user, in: client,
+          compiling: compile
+        ) { selection?.contains($0) != false }
         let origins: [PrintedCommit] = try await found.prepareOutput(
-          at: change.revision, entry: entry, history: history, in: client)
+          at: change.revision, entry: entry)
         patch.add(found, origins: origins)
       } catch let error as ClientError where error.cause == .permissionDenied {
         patch.lines = ["    (this user may not read the changed keys)"]

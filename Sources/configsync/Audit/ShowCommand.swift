@@ -72,7 +72,9 @@ struct ShowCommand: AsyncParsableCommand {
           printableLine(
             "  \(finding.file):\(finding.line):\(finding.column): \(finding.message) [\(finding.code)]"
           ))
-        if let hint: String = finding.hint { print("    hint: \(printableLine(hint))") }
+        if let hint: String = finding.hint {
+          print("    hint: " + printableLine(ClusterOptions.addressing(hint)))
+        }
       }
       // Keys name their origin only if the revision has several.
       let isMixed: Bool = shown.keys.contains {
@@ -115,7 +117,7 @@ struct ShowCommand: AsyncParsableCommand {
     let written: [SourceRecord] = try await records.records(writtenAt: revision)
     var found: RevisionChanges = try await RevisionChanges(
       at: revision, now: now, entry: entry, hasRecord: entry != nil || !written.isEmpty,
-      user: cluster.operatorName, in: client)
+      user: cluster.operatorName, in: client, compiling: repository.compiler(of: records))
     // A manual write may have replaced a secret of any source.
     let sources: [String] = entry == nil ? try await records.sources() : []
     let decisions: [Decision] =
@@ -126,9 +128,7 @@ struct ShowCommand: AsyncParsableCommand {
         .unknown,
         "revision \(revision) was compacted and has no record, so its changes are unknown")
     }
-    let origins: [PrintedCommit] = try await found.prepareOutput(
-      at: revision, entry: entry, history: HistoryReader(of: records, repository: repository),
-      in: client)
+    let origins: [PrintedCommit] = try await found.prepareOutput(at: revision, entry: entry)
     let commit: AppliedCommit? = commits[revision]
     let unrecorded: PrintedCommit =
       origins.first ?? entry.map(PrintedCommit.init)
@@ -175,7 +175,7 @@ struct ShowCommand: AsyncParsableCommand {
     do {
       return try await client.revision(named: name, of: source, in: repository)
     } catch let failure as HistoryResolver.Failure {
-      guard case .notApplied(_, .pending) = failure,
+      guard case .notApplied(_, .unseen) = failure,
         let clone: GitRepository = try? repository.openNearest(),
         let advice: String = try await missingStep(
           of: id, in: clone, source: source, records: records)
@@ -192,9 +192,9 @@ struct ShowCommand: AsyncParsableCommand {
   )
     async throws -> String?
   {
-    let statuses: [SourceStatus] = try await CommitTracker(
-      of: commit, in: source, records: records, clone: clone
-    ).statuses()
+    let statuses: [SourceStatus] = try await records.plainStatuses().filter {
+      $0.name == source ?? $0.name
+    }
     let positions: [BranchPosition?] = statuses.map {
       BranchPosition(of: commit, for: $0, in: clone)
     }

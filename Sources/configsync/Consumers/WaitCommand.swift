@@ -18,11 +18,13 @@ struct WaitCommand: AsyncParsableCommand {
     commandName: "wait",
     abstract: "Wait for a revision or commit to reach the store and its consumers.",
     discussion: """
-      The default is HEAD. \
+      The default is HEAD. Waits for the sources that the commit concerns, until all its values have gone live. \
       A staged commit counts only once it is promoted, so allow for its bake time in --timeout.
 
-      Exits with 1 if the commit was refused, its rollout failed, or a consumer rejected or keeps failing on its keys. \
-      Exits with 2 on timeout, or if no source of the commit publishes keys under --consumers.
+      Exits with 1 if the commit was refused, skipped or rolled back, if its rollout failed, \
+      or if a consumer rejected or keeps failing on its keys. \
+      Exits with 2 on timeout, if a credential expires, or if no reachable source confirms a changed key. \
+      --source, --context and --consumers leave out the other keys.
 
       Example:
         configsync wait HEAD --consumers /production/ --at-least 3
@@ -30,12 +32,12 @@ struct WaitCommand: AsyncParsableCommand {
 
   @OptionGroup var point: PointOptions
 
-  @Option(help: "Only wait for this source. Default: every source in the commit's repository.")
+  @Option(help: "Only wait for this source. Default: every source that the commit concerns.")
   var source: String?
 
   @Option(
     help:
-      "Also wait for all running consumers of this prefix and of prefixes under it, and skip sources whose --only excludes it."
+      "Also wait for all running consumers of this prefix and of prefixes under it, and only for the commit's keys under it."
   )
   var consumers: String?
 
@@ -55,15 +57,17 @@ struct WaitCommand: AsyncParsableCommand {
   final class Progress: Sendable {
     let rollout = Mutex<Adoption?>(nil)
     let messages = WaitProgress {
-      printError("configsync: " + printableLine(ClusterOptions.addressing($0)))
+      printError("configsync: " + printableLine($0))
     }
     /// The commit of the revision, and the consumers that are not ready, with their commits.
     let names: Mutex<(commit: CommitID?, consumers: [ConsumerRecord]?)> = Mutex((nil, nil))
+    /// See `WaitResult.otherSources`.
+    let otherSources: Mutex<String?> = Mutex(nil)
     let notes = Mutex<Set<String>>([])
   }
 
   var revision: String { point.name ?? "HEAD" }
-  var mayBeCommit: Bool { StoreWait.mayBeCommit(revision) }
+  var mayBeCommit: Bool { CommitWait.mayBeCommit(revision) }
 
   var isTime: Bool { if case .time = HistoryPoint(revision) { true } else { false } }
 
@@ -91,11 +95,12 @@ struct WaitCommand: AsyncParsableCommand {
       let isDecided: Bool = try await withThrowingTaskGroup(of: Bool.self) { group in
         group.addTask {
           do {
-            return try await progress.messages.watching(cluster.session(of: client)) {
-              try await wait(client, progress)
-            }
+            return try await wait(client, progress)
           } catch let error as ClientError where error.cause == .permissionDenied {
             throw denial(error)
+          } catch let error as ClientError where error.kind == .refused {
+            // A denial, such as that of an expired token, says nothing about the commit.
+            throw CommandFailure(.unknown, CommandFailure(error, user: nil).description)
           }
         }
         group.addTask {
@@ -129,22 +134,27 @@ struct WaitCommand: AsyncParsableCommand {
   ///
   /// - Returns: false if the time is up.
   private func wait(_ client: ConfigClient, _ progress: Progress) async throws -> Bool {
+    let session: ClusterSession = cluster.session(of: client)
     if !isTime {
-      let session: ClusterSession = cluster.session(of: client)
-      let prefix: StoreWait.ConsumerPrefix = {
-        try await consumerPrefix(in: client).map(ConfigKeys.folder)
+      var group: ClusterGroup = cluster.group(around: session)
+      // A cluster that hangs must not use up the time of those that respond.
+      group.patience = min(group.patience, timeout.duration / 2)
+      var wait = CommitWait(
+        for: revision, in: group, clone: try? GitRepository(environment("REPO", ".")),
+        until: progress.messages.start + timeout.duration, progress: progress.messages)
+      wait.source = source
+      if consumers != nil {
+        wait.prefix = { try await consumerPrefix(in: client).map(ConfigKeys.folder) }
       }
-      let store = StoreWait(
-        for: revision, in: source, consumers: consumers == nil ? nil : prefix,
-        clone: try? GitRepository(environment("REPO", ".")), tell: progress.messages.note)
-      guard
-        let reached: Int64 = try await store.revision(
-          in: session, of: cluster.group(around: session),
-          until: progress.messages.start + timeout.duration)
-      else { return false }
+      let result: WaitResult = try await wait.run()
+      guard let reached: Int64 = try result.confirmedRevision(of: revision) else { return false }
+      for remark in result.remarks { progress.messages.note(.remark(remark)) }
+      progress.otherSources.withLock { $0 = result.otherSources }
       progress.rollout.withLock { $0 = Adoption(of: reached) }
     }
-    while try await !look(client, progress) { try await Task.sleep(for: SidecarLimits.lookPause) }
+    try await progress.messages.watching(session) {
+      while try await !look(client, progress) { try await Task.sleep(for: SidecarLimits.lookPause) }
+    }
     return true
   }
 
@@ -269,6 +279,9 @@ struct WaitCommand: AsyncParsableCommand {
   private func show(_ rollout: Adoption, _ progress: Progress) {
     let (commit, named) = progress.names.withLock { $0 }
     let start: String = commit.map { "commit \($0.short): " } ?? ""
+    if let sources: String = progress.otherSources.withLock({ $0 }) {
+      return print(printableLine("commit \(revision.prefix(9)) is live in \(sources)"))
+    }
     guard consumers != nil else {
       return print("\(start)the store has revision \(rollout.revision)")
     }

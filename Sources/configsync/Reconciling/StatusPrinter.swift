@@ -30,7 +30,9 @@ struct StatusPrinter {
       for note in status.scopeNotes { print(printableLine(note)) }
     } else if status.hasRecords {
       print()
-      print("no source has been applied yet: run 'configsync apply' or 'configsync run'")
+      print(
+        ClusterOptions.addressing(
+          "no source has been applied yet: run 'configsync apply' or 'configsync run'"))
     }
     for rollout in status.sources.compactMap(\.rollout) where !rollout.isUnhealthy {
       let commits: String = rollout.record.commits.map(\.commit.short).joined(separator: ", ")
@@ -38,6 +40,12 @@ struct StatusPrinter {
       print(
         printableLine(
           "\(rollout.source) has staged \(commits), not live yet: \(rollout.headline())"))
+    }
+    for source in status.sources where source.rollout == nil {
+      guard let waiting: [CommitID] = source.waiting else { continue }
+      print()
+      print(
+        printableLine("\(source.name) has not applied yet: \(shortList(of: waiting.map(\.short)))"))
     }
     for source in status.sources { printEarlierRefusals(of: source) }
     for source in status.sources {

@@ -61,15 +61,15 @@ struct RolloutControl: Sendable {
     try await submit(request, within: options.timeout.duration)
     // Success means that the commit is live, and only its record shows that.
     repeat {
-      switch try await fate(of: commit) {
-      case .live(let revision), .superseded(let revision):
+      let outcome: SourceOutcome = try await outcome(of: commit)
+      if let revision: Int64 = outcome.appliedRevision {
         var result: RolloutChange = change(
           "skip", commit, "skipped the rollout; applied \(commit.short) as revision \(revision)")
         result.revision = revision
         return result
-      case .rolloutFailed: throw try await refusal(of: commit, "was not applied")
-      default: try await Task.sleep(for: RolloutControl.pollInterval)
       }
+      if case .rolloutFailed = outcome { throw try await refusal(of: commit, "was not applied") }
+      try await Task.sleep(for: RolloutControl.pollInterval)
     } while .now < deadline
     throw CommandFailure(
       .unknown,
@@ -82,9 +82,9 @@ struct RolloutControl: Sendable {
     let control: SourceOperator = SourceOperator(EtcdConfigTarget(client), clock: .system)
     let (by, reason): (String, String) = (options.operatorName, options.reason ?? "")
     if try await !control.abort(commit, of: source, by: by, reason: reason) {
-      switch try await fate(of: commit) {
+      switch try await outcome(of: commit) {
       // A queued commit may be staged at any moment, which a rejection allows for.
-      case .queued, .staged:
+      case .queued, .staged, .liveAlready:
         guard try await control.reject(commit, of: source, by: by, reason: reason) else {
           return change("abort", commit, "rejected \(commit.short) before its rollout started")
         }
@@ -150,9 +150,8 @@ struct RolloutControl: Sendable {
     return commit
   }
 
-  func fate(of commit: CommitID) async throws -> CommitFate {
-    try await client.records().fate(
-      ofCommit: commit.text, in: source, searching: CommitFate.recentEntries)
+  func outcome(of commit: CommitID) async throws -> SourceOutcome {
+    try await client.records().outcome(of: commit.text, in: source)
   }
 
   /// Returns the commit that a name stands for. Commits that the store knows need no repository.
@@ -179,15 +178,17 @@ struct RolloutControl: Sendable {
   /// Returns the error for a commit that is in the wrong state, which names its actual one.
   private func refusal(of commit: CommitID, _ fact: String) async throws -> CommandFailure {
     let state: String =
-      switch try await fate(of: commit) {
-      case .live, .superseded, .stopped:
+      switch try await outcome(of: commit) {
+      case .live, .stopped, .unknown:
         "it has already been applied. To revert it, run 'configsync rollback \(commit.short)'"
       case .staged(let rollout), .rolloutFailed(let rollout): rollout.description(of: commit)
       case .queued: "it is queued behind the rollout of an earlier commit"
       case .refused: "it was refused or rejected"
-      case .withdrawn: "it was undone by an emergency rollback"
+      case .skipped: "a later commit replaced it before it went live"
+      case .rolledBack(_, _, nil): "it was undone by an emergency rollback"
+      case .rolledBack: "it was rolled back"
       case .removed: "it was removed when the branch was rewritten"
-      case .pending, .undecided: "it is not part of a rollout of source \(source)"
+      case .unseen, .waiting, .liveAlready: "it is not part of a rollout of source \(source)"
       }
     return CommandFailure(.no, printableLine("commit \(commit.short) \(fact): \(state)"))
   }

@@ -33,10 +33,11 @@ add_users /web/
 etcdctl role grant-permission guest read /.configsync/sources/ --prefix
 as_guest() { CONFIGSYNC_USER=guest:guestpw elsewhere "$@"; }
 prints '[.[].subject]' '["Third","First"]' as_guest log /web/
-for command in 'log /api/' 'history /api/legacy' "show $second"; do
+for command in 'log /api/' 'history /api/legacy'; do
   read -ra words <<<"$command"
   says 1 'no permission' as_guest "${words[@]}"
 done
+prints '[.change.subject, .keys, .isComplete]' '["Second",[],false]' as_guest show "$second"
 post session '{"name": "guest", "password": "guestpw"}'
 answers 'changes?from=1&to=2' '[.rows[] | [.key, .new]]' '[["/web/port",{"compacted":true}]]'
 answers 'commits?path=legacy' '.commits' '[]'

@@ -5,6 +5,7 @@ import Operations
 import Reconciler
 import RecordModel
 import Records
+import TestSupport
 import Testing
 
 @testable import Console
@@ -90,6 +91,26 @@ extension Deployment {
     return try await edit.outcome(of: plan, after: handover)
   }
 
+  /// Runs `wait` with no time to spare, so that it reads each cluster once.
+  ///
+  /// - Returns: false if the commit is still pending.
+  @discardableResult
+  func wait(
+    for commit: CommitID, source: String? = nil, under prefix: String? = nil,
+    isNarrowed: Bool = false, hasClone: Bool = true
+  ) async throws -> Bool {
+    var wait = CommitWait(
+      for: commit.text, in: group(isNarrowed: isNarrowed),
+      clone: hasClone ? try GitRepository(git.path) : nil, until: .now,
+      progress: WaitProgress { [self] in note($0) })
+    wait.source = source
+    if let prefix { wait.prefix = { prefix } }
+    let result: WaitResult = try await wait.run()
+    guard try result.confirmedRevision(of: commit.text) != nil else { return false }
+    for remark in result.remarks { note(remark) }
+    return true
+  }
+
   private func preview(_ request: KeyRequest) async throws {
     let source: StoredSource = try await production.source(sourceName(of: "production"))
     let repository = try GitRepository(origin)
@@ -97,7 +118,7 @@ extension Deployment {
       wish: .edit(request, EditMessage()), author: "ada", live: #require(source.status.liveFiles),
       tip: remoteTip(), only: source.status.scope.only)
     let proposal: Proposal = try await Proposal(
-      order, requiringSignatures: false, of: source, in: repository,
+      order, of: source, in: repository,
       CompileCache().publishing(only: order.only)
     )
     #expect(proposal.changed.map(\.text).contains(request.assignments[0].key))

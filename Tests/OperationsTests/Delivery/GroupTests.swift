@@ -96,7 +96,8 @@ import Testing
     #expect(try deployment.remoteTip() == tip)
 
     request.allowsShared = true
-    #expect(try await deployment.rollBack(request).isLive)
+    let outcome: DeliveryOutcome = try await deployment.rollBack(request)
+    #expect(outcome.failure == (layout == .unreachable ? .unknown : nil))
     try await deployment.poll()
     #expect(["/staging/api/a", "/staging/db/a"].map(deployment.value) == ["old", "later"])
   }
@@ -131,13 +132,17 @@ import Testing
     try await wait(for: deployment.push(["production/db"], "new"), in: deployment)
     #expect(deployment.notes == "waited for source production")
     try await wait(for: deployment.push(["staging/db"], "new"), in: deployment)
+    #expect(deployment.notes.hasSuffix("waited for source staging in context stage"))
+    #expect(deployment.value(of: "/staging/db/a") == "new")
+    try await wait(for: deployment.push(["base/api"], "new"), in: deployment)
     #expect(
       deployment.notes.contains("sources production in context prod, staging in context stage"))
-    #expect(deployment.value(of: "/staging/db/a") == "new")
   }
 
   @Test func aWaitNamesASourceThatLacksAnEarlierCommit() async throws {
     let deployment = try await Deployment(.twoClusters)
+    _ = try await SourceOperator(deployment.staging.store, clock: .system).setSuspended(
+      true, of: "staging", by: "ola", reason: "incident")
     try deployment.push(["staging/db"], "new")
     try await wait(for: deployment.push(["production/db"], "new"), in: deployment)
     #expect(deployment.notes.hasSuffix("are not live yet in source staging in context stage"))
@@ -157,7 +162,7 @@ import Testing
     try await wait(for: commit, in: deployment, isNarrowed: true)
     #expect(deployment.notes.contains("not waited for: /staging/db/a"))
     try await wait(for: commit, in: deployment, isNarrowed: true, hasClone: false)
-    #expect(deployment.notes.contains("concerns none of the sources"))
+    #expect(deployment.notes.hasSuffix("only a clone with its parent can name"))
   }
 
   @Test func aWaitWithoutACloneNeedsASourceThatTheCommitConcerns() async throws {
@@ -210,15 +215,8 @@ import Testing
     async throws
   {
     try await deployment.production.poll()
-    let wait = StoreWait(
-      for: commit.text, clone: hasClone ? try GitRepository(deployment.git.path) : nil
-    ) {
-      if case .remark(let text) = $0 { deployment.note(text) }
-    }
-    let revision: Int64? = try await deployment.production.read {
-      try await wait.revision(
-        in: $0, of: deployment.group(isNarrowed: isNarrowed), until: .now + .seconds(300))
-    }
-    #expect(revision != nil)
+    let isLive: Bool = try await deployment.wait(
+      for: commit, isNarrowed: isNarrowed, hasClone: hasClone)
+    #expect(isLive)
   }
 }

@@ -72,7 +72,7 @@ struct SimulatedCluster: ClusterConnection {
       status: #require(records.status(of: name)), records: records, store: store)
   }
 
-  private func reconcile(_ source: String) async throws {
+  func reconcile(_ source: String) async throws {
     var options = ReconcileOptions(name: source)
     options.scope = source == "whole" ? .whole : SourceScope(only: try KeyFilter(["/\(source)/"]))
     options.isRepeated = true

@@ -76,8 +76,8 @@ import Testing
       edits: .init(both, saying: "staging in context stage"), console: namesOtherKey),
     Row(
       situation: .sharedKey, layout: .unreachable,
-      edits: .init(.pushed(.unknown), saying: "no reachable cluster publishes /staging/api/a"),
-      rollback: .init(production, saying: "not confirmed: /staging/api/a"), console: namesOtherKey),
+      edits: .init(.pushed(.unknown), saying: "no reachable source publishes /staging/api/a"),
+      console: namesOtherKey),
     Row(
       situation: .sharedKey, layout: .currentUnreachable,
       edits: .init(.pushed(.unknown), saying: "not confirmed")),

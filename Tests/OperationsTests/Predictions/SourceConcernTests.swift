@@ -30,10 +30,10 @@ import Testing
     try await shop.failRollout()
     try shop.git.run("switch", "-qc", "topic")
     try shop.git.commit([path: text], "Proposed")
-    var review = CommitReview(
-      of: GitConfigSource(try shop.repository()),
-      cache: CompileCache().publishing(only: try KeyFilter(Self.only)))
-    review.facts = try await shop.source().facts()
+    let view = try await SourceView(
+      facts: shop.source().facts(), requiresSignatures: false, clock: .system,
+      cache: CompileCache().publishing(only: KeyFilter(Self.only)))
+    let review = CommitReview(of: GitConfigSource(try shop.repository()), as: view)
     #expect(
       try await SourceConcern(of: review).includes(shop.repository().resolve()) == isConcerned)
     if !isConcerned { #expect(try await shop.status() == Self.silent) }

@@ -12,6 +12,7 @@ import Testing
 /// 1. If all three have the latest commit, each filtered source has exactly its part of the whole one's keys.
 /// 2. Those keys have the same authors, unless the sources have taken a value back in different ways.
 /// 3. No other key, and no other value unless it is referenced, ever reaches its store or its log.
+/// 4. After every step, each commit's outcome in each filtered source agrees with `OutcomeOracle`.
 ///
 /// Only the whole source has rejections, suspensions and emergency rollbacks, so the three take different paths.
 @Suite(.onSeparateThreads) struct EnvironmentModelTests {
@@ -41,7 +42,10 @@ import Testing
     var isSettled: Bool = false
     for number in 1...Self.stepCount {
       try await team.takeRandomStep(number: number)
-      for source in team.filteredSources { try await source.run() }
+      for source in team.filteredSources {
+        try await source.run()
+        try await source.outcomes.check(team)
+      }
       isSettled = try await compareKeys(in: team)
     }
     if !isSettled {
@@ -67,6 +71,7 @@ import Testing
     team.filteredSources = zip(["staging", "production"], entries).map {
       FilteredSource(named: $0, only: $1, beside: team)
     }
+    for source in team.filteredSources { try source.outcomes.noteStart(in: team.git) }
   }
 
   /// - Returns: false, without a comparison, if a source lacks the latest commit.

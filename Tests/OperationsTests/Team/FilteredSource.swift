@@ -13,6 +13,9 @@ final class FilteredSource {
   let store = VersionedStore()
   /// The reports and diagnostics from which a daemon makes its logs and events.
   private(set) var log: String = ""
+  private(set) lazy var outcomes: OutcomeOracle = .init(for: name, in: store) { [unowned self] in
+    publishes("/\($0)/key")
+  }
   private let start: () throws -> SourceReconciler
   private var daemon: SourceReconciler?
   private var runCount: Int = 0

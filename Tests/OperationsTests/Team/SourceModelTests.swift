@@ -16,6 +16,7 @@ import Testing
 /// 7. The CLI and the console name the same live commit, and plan the same rollback.
 /// 8. No diff, plan, preview, diagnostic, record or history has a secret.
 /// 9. After a restore or a rebuild, the source is lagging until it has the values from before.
+/// 10. After every step, each commit's outcome agrees with `OutcomeOracle`.
 @Suite(.onSeparateThreads) struct SourceModelTests {
   private static let first: Int = setting("MODEL_FIRST") ?? 1
   private static let seeds: Int = setting("MODEL_SEEDS") ?? 6
@@ -49,6 +50,7 @@ import Testing
       for number in 1...7 {
         if number == disaster { try await team.loseStore() }
         try await team.takeRandomStep(number: number)
+        try await team.outcomes.check(team)
       }
     } catch {
       Issue.record(

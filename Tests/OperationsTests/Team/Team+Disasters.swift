@@ -17,7 +17,9 @@ extension Team {
     let before: [String: String] = values()
     let backup: Int64? = chance(oneIn: 3) ? nil : pick(backups)
     lastIncident = "a restore to \(backup ?? 0)"
+    outcomes.observe()
     store.restore(to: backup)
+    try outcomes.noteStart(in: git)
     let restored: [String: String] = values()
     untraced.formUnion(before.values)
     checkedRevision = store.revision + 1

@@ -42,8 +42,7 @@ extension Team {
       tip: repository().resolve())
     do {
       return try await Proposal(
-        order, requiringSignatures: false,
-        of: StoredSource(status: status, records: records), in: repository(),
+        order, of: StoredSource(status: status, records: records), in: repository(),
         CompileCache()
       ).changed.map(\.text)
     } catch is OperationError {

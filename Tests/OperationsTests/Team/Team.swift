@@ -63,6 +63,8 @@ final class Team {
   /// Every version of each file that `edit` has written, concatenated.
   private(set) var versions: [String: String] = [:]
 
+  private(set) lazy var outcomes: OutcomeOracle = .init(for: Self.name, in: store) { _ in true }
+
   /// False beside filtered sources, whose model skips the expensive oracles.
   var checksItself: Bool { filteredSources.isEmpty }
 
@@ -106,6 +108,7 @@ final class Team {
       try edit(file) { _ in "abcdefgh".map { "\($0): \(newValue())\n" }.joined() }
       try commit("Add \(file)")
     }
+    try outcomes.noteStart(in: git)
   }
 
   func pick<Element>(_ elements: [Element]) -> Element {
@@ -197,6 +200,7 @@ final class Team {
       try await source.run(acceptsRewrite: acceptsRewrite)
     }
     guard checksItself else { return report }
+    try await outcomes.check(self, depth: 4)
     let head: CommitID = try #require(report.head)
     if report.files?.isAhead == false, report.suspension == nil {
       try #require(try values() == values(of: head))

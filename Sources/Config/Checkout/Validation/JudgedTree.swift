@@ -106,7 +106,7 @@ package struct JudgedTree {
         lacksParent = compilation.keySpace != nil
         return
       }
-      let review = CommitReview(of: source, cache: cache, cut: cut)
+      let review = CommitReview(of: source, as: .gitAlone(cache), cut: cut)
       let verdict: MergeVerdict? = try await merge?.verdict()
       if let verdict {
         try self.init(tree, verdict.compilation)

@@ -63,7 +63,8 @@ package struct PredictedMerge: Sendable {
       : TrialMerge(
         source: source, result: result, head: head, target: target, request: request,
         isOpen: isPullRequest)
-    review = CommitReview(of: source, cache: cache, cut: try repository.shallowCommits())
+    let cut: Set<CommitID> = try repository.shallowCommits()
+    review = CommitReview(of: source, as: .gitAlone(cache), cut: cut)
     self.source = source
     self.base = try await source.resolve(target.text)
     tip = try await source.resolve(result.text)
@@ -72,8 +73,9 @@ package struct PredictedMerge: Sendable {
     let isStated: Bool = tip == self.base || isCommitID
     if let known: LiveFiles = stored?.live, try await source.isAncestor(known.commit, of: self.base)
     {
-      review.facts = stored
-      review.clock = .system
+      // A pipeline lacks the reconciler's trusted signers, so only the repository can ask it for signatures.
+      let view = SourceView(facts: stored, requiresSignatures: false, clock: .system, cache: cache)
+      review = CommitReview(of: source, as: view, cut: cut)
       live = known
     } else if isStated, compileValues(tree, cache: cache).keySpace != nil {
       live = LiveFiles(self.base)
@@ -161,7 +163,7 @@ package struct PredictedMerge: Sendable {
   /// Returns true if the change says that it is a revert, and its values confirm that.
   package func isRollback(cache: CompileCache) async throws -> Bool {
     guard let live else { return false }
-    return try await CommitReview(of: source, cache: cache).rollback(
+    return try await CommitReview(of: source, as: .gitAlone(cache)).rollback(
       in: tip, on: live, history: LiveHistory(assuming: live)) != nil
   }
 

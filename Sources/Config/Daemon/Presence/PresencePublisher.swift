@@ -18,6 +18,7 @@ struct PresencePublisher {
   private let process: ProcessPresence
   private let repository: String?
   private let hasOwnRollout: Bool
+  private let requiresSignatures: Bool
   private let checkout: String?
   private let pollLeaseSeconds: Int64
   private var published: Publication?
@@ -38,10 +39,11 @@ struct PresencePublisher {
   init(
     _ presence: SourcePresence, of process: ProcessPresence, repository: String?,
     interval: Duration,
-    hasOwnRollout: Bool, checkout: String? = nil
+    hasOwnRollout: Bool, requiresSignatures: Bool, checkout: String? = nil
   ) {
     self.checkout = checkout
     self.hasOwnRollout = hasOwnRollout
+    self.requiresSignatures = requiresSignatures
     self.presence = presence
     self.process = process
     self.repository = repository
@@ -89,6 +91,7 @@ struct PresencePublisher {
       next.registration = RegistrationRecord(
         instance: next.record.instance, repository: repository, branch: state.condition.branch)
       if hasOwnRollout { next.registration?.hasOwnRollout = true }
+      if requiresSignatures { next.registration?.requiresSignatures = true }
       next.registration?.checkout = checkout
     }
     try await forgetIfAltered()

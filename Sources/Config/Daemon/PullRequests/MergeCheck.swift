@@ -47,10 +47,10 @@ struct MergeCheck: Sendable {
         ? status(.success, "no changes in \(directory)")
         : status(.failure, "\(directory)/configsync.yaml is missing")
     }
-    var review = CommitReview(of: source, cache: cache)
-    review.requiresSignatures = requiresSignatures
-    review.facts = facts
-    review.clock = clock
+    let review = CommitReview(
+      of: source,
+      as: SourceView(
+        facts: facts, requiresSignatures: requiresSignatures, clock: clock, cache: cache))
     let verdict = try await MergeVerdict(of: merge, on: facts?.live, by: review)
     if verdict.isUnrelated, isUnchanged, let directory: String = source.directory {
       return status(.success, "no changes in \(directory)")

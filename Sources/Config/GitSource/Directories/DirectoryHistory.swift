@@ -21,6 +21,8 @@ package final class DirectoryHistory: Sendable {
 
   private let repository: GitRepository
   private let nearestCommits: Mutex<[CommitID: CommitID]> = Mutex([:])
+  /// The last result of `recentCommits`.
+  private let recent: Mutex<[(commit: CommitID, nearest: CommitID)]?> = Mutex(nil)
 
   package init(of repository: GitRepository) { self.repository = repository }
 
@@ -49,6 +51,27 @@ package final class DirectoryHistory: Sendable {
       known[commit] = current
     }
     return current
+  }
+
+  /// Returns `latest` and its first parents, newest first and at most `limit`, each with the result of `nearest`.
+  package func recentCommits(from latest: CommitID, limit: Int) throws(GitError) -> [(
+    commit: CommitID, nearest: CommitID
+  )] {
+    if let known = recent.withLock({ $0 }), known.first?.commit == latest { return known }
+    let cut: Set<CommitID> = try repository.shallowCommits()
+    var found: [(commit: CommitID, nearest: CommitID)] = []
+    var next: CommitID? = latest
+    while let current: CommitID = next, found.count < limit {
+      // Consecutive skipped commits have the same answer.
+      if let last = found.last, last.commit != last.nearest {
+        found.append((current, last.nearest))
+      } else {
+        found.append((current, try nearest(to: current)))
+      }
+      next = cut.contains(current) ? nil : try parents(of: current).first
+    }
+    recent.withLock { [found] in $0 = found }
+    return found
   }
 
   /// Returns the facts of a commit, whose first parent is the nearest one that is not skipped.

@@ -38,13 +38,9 @@ extension Delivery {
   ///
   /// - Parameter remote: nil for a commit on the current branch.
   func reach(from site: Site, on remote: DeliveryBranch?) async -> ReachedSources {
-    let destination: FollowedFiles? = remote.map {
-      FollowedFiles(
-        repository: $0.url, branch: $0.name, directory: site.repository.directory.path,
-        commit: $0.tip)
-    }
     let reach = await ReachedSources(
-      of: [site.status].compactMap(\.self), or: destination, clone: site.repository, in: group)
+      of: site.status, or: remote.map { SourceOrigin(of: $0, in: site.repository) },
+      clone: site.repository, in: group)
     for warning in reach.warnings { tell("warning: " + warning) }
     return reach
   }

@@ -45,11 +45,11 @@ package struct DeliveryProgress {
   }
 
   /// Returns the summary of a rollback for a source with staged rollouts.
-  package func summary(atGate fate: CommitFate) -> String {
+  package func summary(atGate outcome: SourceOutcome) -> String {
     let name: String = if case .pullRequest = location { "COMMIT" } else { commit.short }
     let skip: String =
       "run 'configsync rollout promote \(name) --skip --source \(source?.name ?? "NAME") --reason TEXT'"
-    switch fate {
+    switch outcome {
     case .queued:
       return
         "not live yet: the rollback waits behind another commit's rollout. To apply it now, \(skip)"
@@ -59,7 +59,6 @@ package struct DeliveryProgress {
         + "were not live recently or were rolled back themselves. To apply it now, \(skip)"
     case .refused, .rolloutFailed:
       return "not live: 'configsync show \(name)' says why it is refused or held"
-    case .stopped(let reason): return "not live: the source has stopped: \(reason)"
     default: return "\(summary). If it has to bake, \(skip)"
     }
   }

@@ -105,18 +105,16 @@ package struct SourceSearch: Sendable {
     guard found.count > 1, found.contains(where: { !$0.scope.only.isAll }) else { return found }
     if key != nil {
       // No source publishes the key, and an edit only needs the branch and directory that they share.
-      let peers: [SourceStatus] = try await PeerSources(in: records, clone: clone).peers(
-        of: found[0])
-      return Set(peers.map(\.name)).isSuperset(of: found.dropFirst().map(\.name))
-        ? [found[0]] : found
+      let origins: [SourceOrigin] = found.map { SourceOrigin(of: $0, clone: clone) }
+      return origins.allSatisfy(origins[0].sharesFiles) ? [found[0]] : found
     }
     guard let commit, !isRestore else { return found }
     var affected = Set(try await records.filteredEntries(affectedBy: commit.text).map(\.source))
     for status in found {
       // A commit that waits in a source may still change its keys.
-      let fate: CommitFate = try await records.fate(
-        ofCommit: commit.text, in: status.name, searching: CommitFate.recentEntries)
-      if fate.revision == nil { affected.insert(status.name) }
+      if try await records.outcome(of: commit.text, in: status.name).appliedRevision == nil {
+        affected.insert(status.name)
+      }
     }
     return affected.isEmpty
       ? found : found.filter { $0.scope.only.isAll || affected.contains($0.name) }

@@ -66,6 +66,11 @@ package struct StoredSource: Sendable {
     try await SourceFacts(of: status, in: records)
   }
 
+  /// Returns what the source's reconciler knows beyond Git.
+  func view(clock: ReconcilerClock, cache: CompileCache) async throws -> SourceView {
+    try await SourceView(of: status, in: records, clock: clock, cache: cache)
+  }
+
   /// Reads the keys that a rollback is for.
   ///
   /// - Parameter revision: the revision whose record has the rollback's commit.
@@ -109,18 +114,6 @@ package struct StoredSource: Sendable {
     return [
       "this also undoes other people's commits: " + shortList(of: others.map(\.shortDescription))
     ]
-  }
-
-  /// Returns true if this source is frozen, and has the values of another one's rollback because it never got the change.
-  package func isSpared(by decision: RollbackPlanner.Decision) async throws -> Bool {
-    guard status.state?.kind == .frozen, let wanted: KeySpace = decision.allKeys,
-      let stored: [ConfigPath: StoredItem] = try await items()
-    else { return false }
-    return decision.sharedKeys.filter(status.scope.only.contains).allSatisfy { key in
-      guard let value: KeySpace.Item = wanted[key] else { return stored[key] == nil }
-      // A secret can't be compared.
-      return value.secret == nil && stored[key]?.holds(value.value) == true
-    }
   }
 
   /// Returns the source's keys; nil if the user may not read them.

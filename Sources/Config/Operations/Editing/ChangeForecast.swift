@@ -5,7 +5,7 @@ package import Reconciler
 package import RecordModel
 package import Records
 
-/// The expected effect of a new commit on a source's live keys, for `set` and the console.
+/// The expected effect of a new commit on a source's live keys, for `ChangePlan`.
 package struct ChangeForecast: Sendable {
   /// The number of waiting commits that are searched for a value that the new one replaces.
   private static let searchedCommits: Int = 20
@@ -20,13 +20,10 @@ package struct ChangeForecast: Sendable {
 
   /// Returns nil if the commit does not follow the live one.
   ///
-  /// - Parameters:
-  ///   - own: the keys and fields that the commit is meant to change; nil if it is meant to change all that it does.
-  ///   - requiresSignatures: true if the reconciler requires them, whatever the repository says.
+  /// - Parameter own: the keys and fields that the commit is meant to change; nil if it is meant to change all that it does.
   package init?(
     of commit: CommitID, changing own: [ConfigPath]?, for source: StoredSource,
-    in repository: GitRepository, requiresSignatures: Bool = false, clock: ReconcilerClock,
-    cache shared: CompileCache
+    in repository: GitRepository, clock: ReconcilerClock, cache shared: CompileCache
   ) async throws {
     guard let live: LiveFiles = source.status.liveFiles,
       source.status.isContained(in: commit, of: repository)
@@ -37,10 +34,9 @@ package struct ChangeForecast: Sendable {
     let files: Compilation = compileValues(try await git.tree(of: tip), cache: cache)
     compilation = files
     guard tip != live.commit else { return }
-    var review = CommitReview(of: git, cache: cache, cut: try repository.shallowCommits())
-    review.requiresSignatures = requiresSignatures
-    review.facts = try await source.facts()
-    review.clock = clock
+    let review = CommitReview(
+      of: git, as: try await source.view(clock: clock, cache: cache),
+      cut: try repository.shallowCommits())
     let prediction: CommitReview.Prediction = try await review.predict(tip, on: live)
     if !source.status.followsCheckout { freeze = try await review.freeze(holding: tip, on: live) }
     warnings = freeze.map { ["a freeze holds the change until \($0.endText)"] } ?? []

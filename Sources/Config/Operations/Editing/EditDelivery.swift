@@ -14,19 +14,14 @@ package struct EditDelivery {
     /// The branch's latest commit, on which the edit was made.
     let parent: CommitID
     package internal(set) var newCommit: CommitID?
-    /// The forecasts of the sources whose keys change, and whose live commit the branch contains.
-    var forecasts: [ChangeForecast] = []
+    var change: ChangePlan = .init()
     var approval: OwnerApproval?
 
-    /// The freeze that holds the commit longest.
-    var freeze: Freeze? { forecasts.compactMap(\.freeze).max { $0.end < $1.end } }
-
     /// The changes of refused commits that go live with this one.
-    package var carried: [VisibleChange] { forecasts.flatMap(\.carried).uniqued(by: \.key) }
+    package var carried: [VisibleChange] { change.carried }
 
     package var warnings: [String] {
-      [coverage.warning, approval?.warning].compactMap(\.self)
-        + forecasts.flatMap(\.warnings).uniqued(by: \.self)
+      [coverage.warning, approval?.warning].compactMap(\.self) + change.warnings
     }
 
     func purpose(in repository: GitRepository) -> [UInt8] { edit.purpose }
@@ -147,27 +142,17 @@ package struct EditDelivery {
 
   /// Validates a commit as each source whose keys it changes would, and adds the results to its plan.
   private func validate(_ commit: CommitID, of plan: inout Plan) async throws {
-    var unchecked: [KeyFilter] = plan.coverage.filters
-    for source in plan.coverage.changed {
-      guard let forecast = try await forecast(of: commit, making: plan.edit, in: source) else {
-        continue
-      }
-      plan.forecasts.append(forecast)
-      unchecked.removeAll { $0 == source.status.scope.only }
-    }
+    plan.change = try await ChangePlan(
+      of: commit, changing: plan.edit.changedFields, in: plan.coverage, of: repository,
+      clock: .system, cache: cache)
+    for gap in plan.change.gaps { delivery.tell("warning: " + gap.warning) }
     if plan.edit.allowsPlaintext, !plan.carried.isEmpty {
       throw OperationError(
         .refused,
         "nothing was written: --allow-plaintext would also cover \(shortList(of: plan.carried.map(\.key.text))) of commits that are refused. Fix or revert those first"
       )
     }
-    var results: [Compilation] = plan.forecasts.map(\.compilation)
-    for filter in unchecked {
-      results.append(
-        try await JudgedTree(of: commit.text, in: repository, cache.publishing(only: filter))
-          .compilation)
-    }
-    for result in results {
+    for result in plan.change.results {
       let isUpToMerger: Bool =
         delivery.route.provider != nil
         && result.diagnostics.allSatisfy {
@@ -176,24 +161,7 @@ package struct EditDelivery {
       if !isUpToMerger { try InvalidEdit.check(result, of: plan.edit, in: repository) }
     }
     plan.approval = OwnerApproval(
-      of: commit, refusedWith: results.flatMap(\.diagnostics),
+      of: commit, refusedWith: plan.change.diagnostics,
       changing: plan.edit.diff.changes.map(\.key), under: plan.edit.before.settings)
-  }
-
-  /// Returns nil if the branch lacks the source's live commit, or if another cluster has stopped responding.
-  private func forecast(of commit: CommitID, making edit: KeyEdit, in source: ReachedSource)
-    async throws -> ChangeForecast?
-  {
-    do {
-      return try await source.cluster.read { [repository, cache] session in
-        try await ChangeForecast(
-          of: commit, changing: edit.changedFields, for: session.source(source.status),
-          in: repository, clock: .system, cache: cache)
-      }
-    } catch  where !source.isInCurrentCluster {
-      delivery.tell(
-        "warning: " + ClusterGroup.Gap(context: source.cluster.context, error: error).warning)
-      return nil
-    }
   }
 }

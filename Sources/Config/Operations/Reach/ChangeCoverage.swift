@@ -13,9 +13,22 @@ package struct ChangeCoverage: Sendable {
   private let reach: ReachedSources
 
   package init(of keys: [ConfigPath], among reach: ReachedSources) {
+    self.init(of: keys, among: reach, including: nil)
+  }
+
+  /// Does the same, but counts the chosen source as changed, whatever the keys are.
+  package init(includingChosen keys: [ConfigPath], among reach: ReachedSources) {
+    self.init(of: keys, among: reach, including: reach.chosen?.id)
+  }
+
+  private init(
+    of keys: [ConfigPath], among reach: ReachedSources, including own: ReachedSource.Identity?
+  ) {
     self.keys = keys
     self.reach = reach
-    changed = reach.all.filter { $0.status.scope.only.isAll || keys.contains(where: $0.covers) }
+    changed = reach.all.filter {
+      $0.id == own || $0.status.scope.only.isAll || keys.contains(where: $0.covers)
+    }
     awaited = changed.filter { $0.isInCurrentCluster || !reach.group.isNarrowed }
     uncovered = keys.uncovered(by: awaited)
   }
@@ -28,7 +41,7 @@ package struct ChangeCoverage: Sendable {
   }
 
   /// True if a cluster that the wait should cover may publish the uncovered keys, and can't be asked.
-  var dependsOnUnreachableCluster: Bool {
+  private var dependsOnUnreachableCluster: Bool {
     !uncovered.isEmpty && (!reach.hasChosenSource || !reach.gaps.isEmpty && !reach.group.isNarrowed)
   }
 
@@ -48,12 +61,8 @@ package struct ChangeCoverage: Sendable {
     return start + shortList(of: uncovered.map(\.text))
   }
 
-  /// Returns the changed keys that are left uncovered because the sources of some results have stopped responding.
-  func keys(onlyIn lost: [CommitWait.Result]) -> [ConfigPath] {
-    let ids: [ReachedSource.Identity] = lost.map(\.source.id)
-    return keys.filter { key in lost.contains { $0.source.covers(key) } }
-      .uncovered(by: awaited.filter { !ids.contains($0.id) })
-  }
+  /// Returns the changed keys that none of some sources confirms.
+  func keys(unconfirmedBy sources: [ReachedSource]) -> [ConfigPath] { keys.uncovered(by: sources) }
 
   /// Returns the end of a message that names the sources of a wait; empty if there could be no others.
   func remark(naming sources: [ReachedSource]) -> String {

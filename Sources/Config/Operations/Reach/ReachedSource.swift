@@ -1,7 +1,4 @@
 import Checkout
-import Compiler
-import GitSource
-import Reconciler
 import RecordModel
 package import Records
 
@@ -37,21 +34,6 @@ package struct ReachedSource: Sendable {
   func waitCommand(for commit: CommitID) -> String {
     "configsync wait \(commit.short) --source \(status.name)"
       + (cluster.context.map { " --context " + $0 } ?? "")
-  }
-
-  /// Runs `body` with a review that has the store's facts about the source.
-  func review<Result: Sendable>(
-    in repository: GitRepository, cache: CompileCache,
-    _ body: @escaping @Sendable (CommitReview) async throws -> Result
-  ) async throws -> Result {
-    try await cluster.read { [status] session in
-      var review = CommitReview(
-        of: GitConfigSource(repository), cache: cache.publishing(only: status.scope.only),
-        cut: try repository.shallowCommits())
-      review.facts = try await session.source(status).facts()
-      review.clock = .system
-      return try await body(review)
-    }
   }
 }
 

@@ -17,26 +17,23 @@ package struct ReachedSources: Sendable {
   let hasChosenSource: Bool
 
   /// - Parameters:
-  ///   - chosen: the sources of the current cluster that the command is about.
+  ///   - chosen: the source of the current cluster that the command is about.
   ///   - destination: the files that the commit is for, which count if no source was chosen.
   package init(
-    of chosen: [SourceStatus], or destination: FollowedFiles? = nil, clone: GitRepository?,
+    of chosen: SourceStatus?, or destination: SourceOrigin? = nil, clone: GitRepository?,
     in group: ClusterGroup
   ) async {
     self.group = group
-    hasChosenSource = !chosen.isEmpty
-    let files: [FollowedFiles] =
-      chosen.isEmpty ? [destination].compactMap(\.self) : chosen.map(FollowedFiles.init)
-    async let others = group.askOthers {
-      try await PeerSources(in: $0.records, clone: clone).sources(following: files)
+    hasChosenSource = chosen != nil
+    let origin: SourceOrigin? = chosen.map { SourceOrigin(of: $0, clone: clone) } ?? destination
+    let search: @Sendable (ClusterSession) async throws -> [SourceStatus] = { session in
+      guard let origin else { return [] }
+      return try await session.records.sources(sharingFilesWith: origin, clone: clone)
     }
-    var local: [SourceStatus] = chosen
+    async let others = group.askOthers(search)
+    var local: [SourceStatus] = [chosen].compactMap(\.self)
     do {
-      for source in chosen where !source.scope.only.isAll {
-        local += try await group.current.read {
-          try await PeerSources(in: $0.records, clone: clone).peers(of: source)
-        }
-      }
+      if chosen?.scope.only.isAll == false { local += try await group.current.read(search) }
     } catch {
       // A team may be allowed to read only the records of its own source.
       peerFailure = oneLine("\(error)")

@@ -17,8 +17,6 @@ extension RollbackPlanner {
     package var keys: KeySpace?
     /// The changed keys outside the source's filter, which share its files.
     package var sharedKeys: [ConfigPath] = []
-    /// The keys of all sources with a new rollback that has `sharedKeys`; otherwise nil.
-    var allKeys: KeySpace?
     /// The reconciler's objections; nil if it has none.
     package var refusal: RollbackRefusal?
     /// The errors with which other sources would deny its author.
@@ -63,19 +61,19 @@ extension RollbackPlanner.Decision {
     return Array((repository.directory.prefix + target.text + base + facts.subject).utf8)
   }
 
-  /// Returns the fate of the rollback, even if a squash or rebase has given it another commit ID.
+  /// Returns the commit under which a source knows the rollback, since a squash or rebase gives it another ID.
   ///
   /// - Parameter status: the source as it was before the rollback.
-  package func fate(in status: SourceStatus, records: RecordReader) async throws -> CommitFate {
-    let own: CommitFate = try await records.fate(
-      ofCommit: commit.text, in: status.name, searching: CommitFate.recentEntries)
-    guard own.revision == nil, !undoes.isEmpty, let start: Int64 = status.head?.revision else {
-      return own
-    }
+  /// - Returns: nil until the source has a record of it.
+  package func recordedCommit(in status: SourceStatus, records: RecordReader) async throws
+    -> CommitID?
+  {
+    if try await records.outcome(of: commit.text, in: status.name) != .unseen { return commit }
+    guard !undoes.isEmpty, let start: Int64 = status.head?.revision else { return nil }
     let found: SourceTimeline.State? = try await TimelineReader(of: status.name, in: records).first
     { state in
       state.revision <= start || state.origin == .commit && undoes.allSatisfy(state.undoes)
     }
-    return found.flatMap { $0.revision > start ? .live(revision: $0.revision) : nil } ?? own
+    return found.flatMap { $0.revision > start ? $0.commit : nil }
   }
 }

@@ -24,7 +24,7 @@ extension RollbackPlanner {
     guard let source, let live: LiveFiles = try liveFiles(below: commit),
       let parent: CommitID = try repository.facts(of: commit).parents.first
     else { return false }
-    let review = CommitReview(of: GitConfigSource(repository), cache: cache)
+    let review = CommitReview(of: GitConfigSource(repository), as: .gitAlone(cache))
     // It may undo a live change, or one that waits as well.
     if try await review.rollback(
       in: commit, on: LiveFiles(live.commit), history: LiveHistory(source.timeline())) != nil

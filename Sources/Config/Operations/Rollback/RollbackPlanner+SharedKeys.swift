@@ -104,7 +104,7 @@ extension RollbackPlanner {
     guard !decision.sharedKeys.isEmpty else { return [] }
     let git = GitConfigSource(repository)
     let review = CommitReview(
-      of: git, cache: cache.unfiltered, cut: try repository.shallowCommits())
+      of: git, as: .gitAlone(cache.unfiltered), cut: try repository.shallowCommits())
     let keys = Set(decision.sharedKeys)
     return try await review.denials(ofRollback: decision.commit, after: git.resolve(parent.text))
       .filter { $0.key.map(keys.contains) == true }
@@ -118,7 +118,8 @@ extension RollbackPlanner {
     let all: [CommitID] = try await git.firstParents(
       from: tip, until: base, limit: Self.searchedCommits)
     guard all.count > 1 else { return (all, true) }
-    let concern = SourceConcern(of: CommitReview(of: git, cache: cache), assuming: LiveFiles(base))
+    let concern = SourceConcern(
+      of: CommitReview(of: git, as: .gitAlone(cache)), assuming: LiveFiles(base))
     var found: [CommitID] = []
     for commit in all where try await concern.includes(commit) { found.append(commit) }
     return (found, found == all && all.count < Self.searchedCommits)

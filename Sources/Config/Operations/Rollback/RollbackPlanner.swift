@@ -15,8 +15,6 @@ package struct RollbackPlanner {
   let cache: CompileCache
   /// The name of the branch in messages.
   package var branchLabel: String = "this branch"
-  /// True if the reconciler requires signatures, whatever the repository says.
-  package var requiresSignatures: Bool = false
 
   package init(
     for request: RollbackRequest, of source: StoredSource?, in repository: GitRepository,
@@ -150,7 +148,6 @@ package struct RollbackPlanner {
     decision.sharedKeys = shared.map(\.key)
     decision.preview.note(shared: shared, kept: kept)
     guard !decision.sharedKeys.isEmpty else { return }
-    decision.allKeys = compileValues(rollback.files, cache: cache.unfiltered).keySpace
     decision.preview.warnings += try freezeWarnings(for: decision.sharedKeys, at: rollback.parent)
   }
 
@@ -193,12 +190,11 @@ package struct RollbackPlanner {
 
   /// Returns a review with all facts that the store has.
   func review() async throws -> CommitReview {
-    var review = CommitReview(
-      of: GitConfigSource(repository), cache: cache, cut: try repository.shallowCommits())
-    review.requiresSignatures = requiresSignatures
-    review.facts = try await source?.facts()
-    review.clock = clock
-    return review
+    CommitReview(
+      of: GitConfigSource(repository),
+      as: try await source?.view(clock: clock, cache: cache)
+        ?? SourceView(facts: nil, requiresSignatures: false, clock: clock, cache: cache),
+      cut: try repository.shallowCommits())
   }
 
   func rejections() async throws -> [CommitID: RejectionRecord] {
@@ -215,7 +211,7 @@ package struct RollbackPlanner {
       decision.preview.changes?.isEmpty == false || source.status.mode == .rolledBack
     else { return nil }
     let git = GitConfigSource(repository)
-    let reverts: [CommitFacts] = try await CommitReview(of: git, cache: cache)
+    let reverts: [CommitFacts] = try await CommitReview(of: git, as: .gitAlone(cache))
       .claimedReverts(upTo: git.resolve(decision.commit.text), after: live.commit)
       .filter { request.isRestore || $0.claimedReverts.contains(decision.target) }
     for revert in reverts where try await !source.hasDenied(revert.commit) { return nil }

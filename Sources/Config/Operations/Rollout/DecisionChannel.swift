@@ -108,14 +108,9 @@ extension DecisionChannel {
   /// The reconciler responds to a skip only once the commit is live, so it may have accepted one that was cancelled.
   private func isAcceptedSkip(_ request: RolloutDecision) async throws -> Bool {
     guard request.action == .skip else { return false }
-    switch try await records().fate(
-      ofCommit: request.commit.text, in: source, searching: CommitFate.recentEntries)
-    {
-    case .live, .superseded: return true
-    case .staged(let rollout):
-      return rollout.record.skip.map { ($0.commit, $0.time) == (request.commit, request.time) }
-        == true
-    default: return false
-    }
+    let outcome: SourceOutcome = try await records().outcome(of: request.commit.text, in: source)
+    guard case .staged(let rollout) = outcome else { return outcome.appliedRevision != nil }
+    return rollout.record.skip.map { ($0.commit, $0.time) == (request.commit, request.time) }
+      == true
   }
 }

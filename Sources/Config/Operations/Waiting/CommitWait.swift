@@ -1,215 +1,244 @@
 import Checkout
-import GitSource
-import RecordModel
-import Records
+package import GitSource
+import Reconciler
+package import RecordModel
+package import Records
+import Synchronization
 
-/// The wait for a commit, which all commands share. Each of them chooses the states that end it.
-struct CommitWait: Sendable {
-  typealias Look = @Sendable (ClusterSession) async throws -> CommitFate
+/// The wait for a commit, which all commands share. It only reads records, and `WaitResult` decides when it ends.
+package struct CommitWait: Sendable {
+  /// Returns the prefix that limits the question; nil if it names no keys yet.
+  package typealias Prefix = @Sendable () async throws -> String?
 
-  /// The end of the wait in one source.
-  struct Result: Sendable {
-    let source: ReachedSource
-    /// The last fate that was read.
-    var fate: CommitFate = .pending
-    /// Set if the source is in another cluster, which has stopped responding.
-    var gap: ClusterGroup.Gap?
+  private enum ClusterState {
+    case silent
+    case read(ClusterPoll.Reading)
+    case unreachable(ClusterGroup.Gap)
   }
 
-  private static let pollInterval: Duration = .milliseconds(250)
+  /// The latest state of each cluster. Each has a task of its own, so that a slow one delays no other.
+  private final class Clusters: Sendable {
+    let states: Mutex<[ClusterState]>
+    let changes = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
+    init(count: Int) { states = Mutex(Array(repeating: .silent, count: count)) }
+
+    func set(_ state: ClusterState, at index: Int) {
+      states.withLock { $0[index] = state }
+      changes.continuation.yield()
+    }
+  }
+
+  static let pollInterval: Duration = .milliseconds(250)
+
+  /// The start of a commit's ID, or a revision number.
+  let commit: String
   let group: ClusterGroup
+  let clone: GitRepository?
   let deadline: ContinuousClock.Instant
-  /// The states of a source that end the wait for a commit that it has not seen.
+  let progress: WaitProgress
+  /// These limit the question to one source, and to some keys, of the current cluster.
+  package var source: String?
+  package var prefix: Prefix?
+  /// The sources to wait for, if the command has planned the commit. Those of the current cluster are asked to sync.
+  var awaited: [ReachedSource]?
+  /// The states of a source that end the wait for a commit that they hold.
   var halts: [StateRecord.Kind] = []
-  /// True if the commit may go live during a freeze.
-  var passesFreezes: Bool = false
   /// False if the wait ends as soon as the commit is staged or queued.
   var followsRollouts: Bool = true
-  /// Gets each error of the current cluster after which the wait continues.
-  var retrying: @Sendable (any Error) -> Void = { _ in }
+  /// Polls are timed in whole seconds, so only one after this time has surely begun after the command.
+  private let startTime: String = timestamp(secondsSince1970: ReconcilerClock.system.now() + 1)
 
-  /// Set for the wait of a command that has written the commit, which then reports as `wait` does.
-  private var reporting: (progress: WaitProgress, commit: StoreWait)?
-
-  init(group: ClusterGroup, deadline: ContinuousClock.Instant) {
-    self.group = group
-    self.deadline = deadline
-  }
-
-  var isOverdue: Bool { .now >= deadline }
-
-  /// Makes the wait say why a commit is not live yet.
-  mutating func report(
-    on commit: CommitID, in clone: GitRepository, to tell: @escaping @Sendable (String) -> Void
+  package init(
+    for commit: String, in group: ClusterGroup, clone: GitRepository?,
+    until deadline: ContinuousClock.Instant, progress: WaitProgress
   ) {
-    let progress = WaitProgress(tell: tell)
-    reporting = (progress, StoreWait(for: commit.text, clone: clone, tell: progress.note))
+    self.commit = commit
+    self.group = group
+    self.clone = clone
+    self.deadline = deadline
+    self.progress = progress
   }
 
-  /// Returns a look at the records of a commit that has just been pushed.
-  static func look(for commit: CommitID, in source: ReachedSource) -> Look {
-    {
-      try await $0.records.fate(
-        ofCommit: commit.text, in: source.status.name, searching: CommitFate.recentEntries)
+  package static func mayBeCommit(_ name: String) -> Bool {
+    name.count >= 7 && name.allSatisfy(\.isHexDigit)
+  }
+
+  /// True if the user has limited the question, so that it leaves out the other changed keys.
+  var isNarrowed: Bool { group.isNarrowed || source != nil || prefix != nil }
+
+  /// Polls until the result is final or the time is up. Each cluster is read at least once.
+  package func run() async throws -> WaitResult {
+    let polls: [ClusterPoll] = polls()
+    let clusters = Clusters(count: polls.count)
+    return try await withThrowingTaskGroup(of: Void.self) { tasks in
+      tasks.addTask {
+        defer { clusters.changes.continuation.finish() }
+        try await withThrowingTaskGroup(of: Void.self) { inner in
+          for (index, poll) in polls.enumerated() {
+            inner.addTask { try await follow(poll) { clusters.set($0, at: index) } }
+          }
+          for try await _ in inner {}
+        }
+      }
+      defer { tasks.cancelAll() }
+      var last: WaitResult = result(of: polls.map { _ in .silent }, from: polls)
+      for await _ in clusters.changes.stream {
+        last = result(of: clusters.states.withLock { $0 }, from: polls)
+        if last.isFinal { break }
+        describe(last)
+      }
+      if !last.isFinal { try await tasks.waitForAll() }
+      if case .live = last.ending, awaited == nil,
+        last.scope.covered.contains(where: \.status.followsCheckout), clone?.hasRemote == true
+      {
+        progress.note(.remark("note: the cluster is 'configsync dev'"))
+      }
+      for gap in last.gaps { progress.note(.remark("warning: " + gap.warning)) }
+      return last
     }
   }
 
-  /// Waits in some sources at once, until all are done or one has ended without the commit.
-  ///
-  /// - Returns: the results in the order of the sources, without those whose wait was cut short.
-  func results(in sources: [ReachedSource], look: (ReachedSource) -> Look) async throws -> [Result]
+  /// Returns the sources that a commit concerns and that lack it, once any source of a cluster has seen it.
+  package static func pendingSources(
+    of commit: CommitID, in records: RecordReader, clone: GitRepository?
+  ) async throws -> [String] {
+    let wait = CommitWait(
+      for: commit.text, in: ClusterGroup(current: ClusterSession(records: records)), clone: clone,
+      until: .now, progress: WaitProgress { _ in })
+    return try await wait.run().scope.covered.filter { $0.outcome.appliedRevision == nil }
+      .map(\.status.name)
+  }
+
+  /// Returns true if a covered source ends the wait without the commit.
+  func isBlocked(by report: SourceReport) -> Bool {
+    switch report.outcome {
+    case .live, .liveAlready: false
+    case .unseen, .waiting: report.state(among: halts) != nil
+    case .staged, .queued: !followsRollouts
+    case .refused, .rolloutFailed, .skipped, .rolledBack, .removed, .stopped, .unknown: true
+    }
+  }
+
+  private func polls() -> [ClusterPoll] {
+    if let awaited {
+      return awaited.uniqued(by: \.cluster.context).map { first in
+        ClusterPoll(
+          wait: self, cluster: first.cluster, isCurrent: first.isInCurrentCluster,
+          names: awaited.filter { $0.cluster.context == first.cluster.context }.map(\.status.name))
+      }
+    }
+    // A revision has a meaning only in its cluster.
+    let isCommit: Bool =
+      Self.mayBeCommit(commit) && (Int64(commit) == nil || (try? clone?.resolve(commit)) != nil)
+    return [
+      ClusterPoll(wait: self, cluster: group.current, isCurrent: true, names: source.map { [$0] })
+    ]
+      + (isNarrowed || !isCommit ? [] : group.others).map {
+        ClusterPoll(wait: self, cluster: $0, isCurrent: false, names: nil)
+      }
+  }
+
+  private func follow(_ poll: ClusterPoll, report: @escaping @Sendable (ClusterState) -> Void)
+    async throws
   {
-    try await withThrowingTaskGroup(of: (index: Int, result: Result).self) { tasks in
-      for (index, source) in sources.enumerated() {
-        let look: Look = look(source)
-        tasks.addTask { (index, try await result(in: source, look: look)) }
+    do {
+      try await poll.cluster.follow { session in
+        guard poll.isCurrent else { return try await repeating(poll, in: session, report: report) }
+        try await progress.watching(session) {
+          var synced: ClusterPoll = poll
+          // A user who may not ask for a sync waits for the next poll.
+          for name in awaited == nil ? [] : poll.names ?? [] where await session.sync(name) != nil {
+            synced.synced.insert(name)
+          }
+          try await repeating(synced, in: session, report: report)
+        }
       }
-      var results: [Result?] = sources.map { _ in nil }
-      for try await (index, result) in tasks {
-        results[index] = result
-        if result.isBlocked { break }
-      }
-      tasks.cancelAll()
-      return results.compactMap(\.self)
+    } catch  where !poll.isCurrent {
+      try Task.checkCancellation()
+      report(.unreachable(.init(context: poll.cluster.context, error: error)))
     }
   }
 
-  /// Triggers a sync if the source is in the current cluster, and waits until the commit's fate is decided.
-  func result(in source: ReachedSource, look: @escaping Look) async throws -> Result {
-    guard source.isInCurrentCluster else { return try await result(inOtherCluster: source, look) }
-    let fate: CommitFate = try await source.cluster.follow { session in
-      guard let progress: WaitProgress = reporting?.progress else {
-        return try await self.fate(afterSyncOf: source, session, look: look)
-      }
-      return try await progress.watching(session) {
-        try await self.fate(afterSyncOf: source, session, look: look)
-      }
-    }
-    return Result(source: source, fate: fate)
-  }
-
-  private func fate(afterSyncOf source: ReachedSource, _ session: ClusterSession, look: Look)
-    async throws -> CommitFate
-  {
-    // A user who may not ask for a sync waits for the next poll.
-    let hasSynced: Bool = await session.sync(source.status.name) != nil
-    return try await fate(in: session) {
-      try await reported(halted(look($0), in: source, $0) { _ in hasSynced }, in: source, $0)
-    }
-  }
-
-  /// Tells the user about a fate with which the wait continues, and returns it.
-  private func reported(_ fate: CommitFate, in source: ReachedSource, _ session: ClusterSession)
-    async throws -> CommitFate
-  {
-    if !ends(with: fate), !isOverdue {
-      try await reporting?.commit.report(fate, in: source, session)
-    }
-    return fate
-  }
-
-  private func ends(with fate: CommitFate) -> Bool {
-    fate.isFinal || !followsRollouts && fate.isRollingOut
-  }
-
-  /// Returns the commit's fate once it is decided or the time is up.
-  func fate(in session: ClusterSession, look: Look) async throws -> CommitFate {
-    try await poll(session, until: ends, look: look) ?? .pending
-  }
-
-  /// Polls until a result is final or the time is up. An unavailable cluster is retried until then.
-  ///
-  /// - Returns: the last result; nil if the cluster never responded.
-  func poll<Value>(
-    _ session: ClusterSession, until isFinal: (Value) -> Bool,
-    look: (ClusterSession) async throws -> Value
-  ) async throws -> Value? {
-    var last: Value?
+  /// - Throws: the first error of another cluster that has never responded, and any lasting one of the current cluster.
+  private func repeating(
+    _ first: ClusterPoll, in session: ClusterSession, report: (ClusterState) -> Void
+  ) async throws {
+    var poll: ClusterPoll = first
     while true {
       do {
-        let value: Value = try await look(session)
-        if isFinal(value) { return value }
-        last = value
-      } catch  where session.isTransient(error) {
+        poll =
+          poll.isCurrent
+          ? try await poll.next(in: session)
+          : try await group.ask(session) { [poll] in try await poll.next(in: $0) }
+        if let reading: ClusterPoll.Reading = poll.last { report(.read(reading)) }
+      } catch  where poll.isCurrent ? session.isTransient(error) : poll.last != nil {
         try Task.checkCancellation()
-        retrying(error)
+        progress.note(.silence("\(error)"))
       }
-      if isOverdue { return last }
+      if .now >= deadline { return }
       try await Task.sleep(for: Self.pollInterval)
     }
   }
 
-  private func result(inOtherCluster source: ReachedSource, _ look: @escaping Look) async throws
-    -> Result
-  {
-    // Without a sync, the state may predate the commit. So it counts only if no commit could end it.
-    let isLasting: @Sendable (SourceStatus) -> Bool = {
-      $0.mode == .suspended || $0.state?.kind == .frozen && !passesFreezes
-    }
-    do {
-      let fate: CommitFate = try await source.cluster.follow { open in
-        var session: ClusterSession = open
-        session.isTransient = { _ in false }
-        return try await self.fate(in: session) { session in
-          try await group.ask(session) {
-            try await reported(halted(look($0), in: source, $0, where: isLasting), in: source, $0)
-          }
-        }
+  private func result(of states: [ClusterState], from polls: [ClusterPoll]) -> WaitResult {
+    var readings: [ClusterPoll.Reading] = []
+    var gaps: [ClusterGroup.Gap] = []
+    var latest: Int64?
+    for (state, poll) in zip(states, polls) {
+      switch state {
+      case .silent: continue
+      case .unreachable(let gap): gaps.append(gap)
+      case .read(let reading):
+        readings.append(reading)
+        if poll.isCurrent { latest = reading.revision }
       }
-      return Result(source: source, fate: fate)
-    } catch {
-      try Task.checkCancellation()
-      return Result(source: source, gap: .init(context: source.cluster.context, error: error))
     }
+    return WaitResult(
+      of: self, readings: readings, gaps: gaps,
+      isComplete: readings.count + gaps.count == polls.count, latestRevision: latest)
   }
 
-  /// Returns the fate of a commit that is pending because of a state in `halts`.
-  ///
-  /// - Parameter isCertain: returns true if the source's state holds the commit.
-  private func halted(
-    _ fate: CommitFate, in source: ReachedSource, _ session: ClusterSession,
-    where isCertain: (SourceStatus) -> Bool
-  ) async throws -> CommitFate {
-    guard fate == .pending, !halts.isEmpty,
-      let status: SourceStatus = try await session.records.status(of: source.status.name),
-      let state: StateRecord = status.state, halts.contains(state.kind), isCertain(status)
-    else { return fate }
-    return .stopped(
-      reason: state.kind == .stopped
-        ? state.message : "the source is \(state.kind.rawValue) (\(state.message))")
-  }
-}
-
-extension CommitWait.Result {
-  /// True if the source is known to lack the commit.
-  var isBlocked: Bool { fate.revision == nil && gap == nil }
-}
-
-extension CommitFate {
-  /// True if no further wait would change it.
-  var isFinal: Bool {
-    switch self {
-    case .pending, .undecided, .staged, .queued: false
-    case .live, .superseded, .refused, .rolloutFailed, .removed, .withdrawn, .stopped: true
+  /// Tells the user why the wait continues.
+  private func describe(_ result: WaitResult) {
+    guard case .pending(let open) = result.ending else { return }
+    let short: Substring = commit.prefix(9)
+    guard let open else {
+      if Int64(commit) != nil {
+        return progress.note(.silence("the store has not reached \(commit)"))
+      }
+      guard result.scope.covered.isEmpty, result.isComplete else { return }
+      let known: [SourceReport] = result.scope.asked.filter(\.origin.isInClone)
+      return progress.note(.delay(absence(from: known.isEmpty ? result.scope.asked : known)))
     }
+    let isApplied: Bool = result.scope.covered.contains { $0.outcome.liveRevision != nil }
+    if open.reason == nil, [.unseen, .waiting].contains(open.outcome) {
+      guard isApplied, awaited == nil, open.source.isInCurrentCluster else {
+        return progress.note(.delay(absence(from: [open])))
+      }
+      return progress.note(
+        .delay(
+          "source \(open.status.name) follows the same repository and has not applied \(short)"
+            + (open.obstacles.map { ": " + $0 } ?? "") + ". To wait for one source, pass --source"))
+    }
+    let message: String = open.introducing(open.explanation(for: commit))
+    progress.note(open.outcome == .waiting ? .delay(message) : .obstacle(message))
   }
 
-  fileprivate var isRollingOut: Bool { if case .staged = self { true } else { self == .queued } }
-
-  /// Unlike that of a rollback, this summary offers no way around a rollout.
-  ///
-  /// - Parameter wait: the command that continues to wait.
-  func summary(ofChange commit: CommitID, followedWith wait: String) -> String {
-    let advice: String = "follow it with '\(wait)'"
-    return switch self {
-    case .live(let revision), .superseded(let revision): "applied as revision \(revision)"
-    case .staged: "not live yet: the change is being rolled out to canaries; " + advice
-    case .queued: "not live yet: the change waits behind another commit's rollout; " + advice
-    case .pending, .undecided: "not live yet: " + advice
-    case .stopped(let reason): "not live yet: \(reason). See 'configsync status'"
-    case .refused, .rolloutFailed, .removed, .withdrawn:
-      "not live: 'configsync show \(commit.short)' says why"
+  private func absence(from reports: [SourceReport]) -> String {
+    let start: String = "the store has not reached \(commit.prefix(9)): "
+    guard !reports.isEmpty else {
+      return start
+        + "it has no source\(source.map { " '\($0)'" } ?? "") yet; see 'configsync source list'"
     }
+    let obstacles: [String] = reports.compactMap { $0.obstacles.map($0.source.addressing) }
+    // Before the quiet period has ended, nobody reads the advice, for which Git may have to run.
+    let clone: GitRepository? = progress.isQuiet && .now + .seconds(1) < deadline ? nil : clone
+    return start
+      + (obstacles.isEmpty
+      ? reports.map {
+        $0.source.addressing($0.advice(about: commit, clone: clone, since: startTime))
+      }
+      : obstacles).joined(separator: "; ")
   }
 }

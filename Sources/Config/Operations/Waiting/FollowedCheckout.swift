@@ -1,72 +1,71 @@
-package import GitSource
+import GitSource
+import Reconciler
 import RecordModel
-package import Records
+import Records
 
 /// The checkout that `configsync dev` serves. Its head moves in any direction, so an earlier record of a commit says
 /// nothing about the keys.
-package struct FollowedCheckout: Sendable {
-  package enum Progress: Equatable, Sendable {
-    /// The store has the checkout's head, which contains the commit.
-    case served(revision: Int64)
-    case waiting(reason: String)
-    case failed(reason: String)
+struct FollowedCheckout {
+  /// The relation of a commit to the checkout.
+  enum Position {
+    /// The checkout contains the commit, and its latest commit for the source is the payload.
+    case contained(head: CommitID)
+    case missing(reason: String)
+
+    /// The commit whose outcome counts; nil if none does.
+    var head: CommitID? { if case .contained(let head) = self { head } else { nil } }
+
+    /// Lets a report on `head` count as live only while the store has exactly that commit.
+    func adjust(_ report: inout SourceReport) {
+      switch self {
+      case .missing(let reason):
+        report.outcome = .waiting
+        report.reason = reason
+      case .contained(let head):
+        let subject: String = "the checkout's commit \(head.short)"
+        let isServed: Bool = [report.status.head?.commit, report.status.liveCommit].contains(head)
+        switch report.outcome {
+        case .refused, .rolloutFailed, .staged, .queued, .rolledBack(_, _, nil):
+          report.reason = report.explanation(for: head.text, called: subject)
+        case .live where isServed: break
+        default:
+          report.outcome = .waiting
+          report.reason =
+            "'configsync dev' does not serve \(subject) yet"
+            + (report.obstacles.map { ": " + $0 } ?? "")
+        }
+      }
+    }
   }
 
-  private let source: String
+  private let directory: SourceDirectory
   private let revision: String
   private let repository: GitRepository
 
   /// Returns nil unless the source is that of `dev`, and its checkout can be opened.
   ///
   /// - Parameter clone: stands in for the checkout if `dev` runs in a container, where that has another path.
-  package init?(of status: SourceStatus, clone: GitRepository?) {
+  init?(of status: SourceStatus, clone: GitRepository?) {
     guard let revision: String = status.registration?.checkout,
       let repository: GitRepository = [status.repository, clone?.path].lazy.compactMap({ path in
         path.flatMap { try? GitRepository($0, directory: status.directory) }
       }).first
     else { return nil }
-    source = status.name
+    directory = status.directory
     self.revision = revision
     self.repository = repository
   }
 
   /// Returns nil if the checkout doesn't know the commit, which may belong to another source.
-  package func progress(of name: String, in records: RecordReader, now: Int64) async throws
-    -> Progress?
-  {
-    guard let commit: CommitID = try? repository.resolve(name),
-      let status: SourceStatus = try await records.status(of: source), status.followsCheckout
-    else { return nil }
+  func position(of name: String) throws -> Position? {
+    guard let commit: CommitID = try? repository.resolve(name) else { return nil }
     let checkedOut: CommitID = try repository.resolve(revision)
     guard try repository.isAncestor(commit, of: checkedOut) else {
       let branch: String = repository.branchName(of: revision) ?? checkedOut.short
-      return .waiting(
+      return .missing(
         reason: "'configsync dev' follows '\(branch)', which doesn't contain \(commit.short)")
     }
-    let head: CommitID = try DirectoryHistory(
-      of: GitRepository(repository.path, directory: status.directory)
-    )
-    .nearest(to: checkedOut)
-    let subject: String = "the checkout's commit \(head.short)"
-    switch try await records.fate(ofCommit: head.text, in: source) {
-    case .live(let revision): return .served(revision: revision)
-    case .refused:
-      let finding: String? = status.openRefusals.first { $0.record.facts.commit == head }?
-        .firstFinding
-      return .failed(
-        reason: "\(subject) was refused: " + (finding.map { $0 + "; " } ?? "")
-          + "'configsync show \(head.short)' has the details")
-    case .rolloutFailed(let rollout):
-      return .failed(reason: "\(subject) is not live: \(rollout.description())")
-    case .withdrawn: return .failed(reason: "\(subject) was undone by an emergency rollback")
-    case .staged(let rollout):
-      return .waiting(reason: "\(subject) is staged, not live: \(rollout.description(of: head))")
-    case .queued:
-      return .waiting(reason: "\(subject) is queued behind the rollout of an earlier commit")
-    default:
-      return .waiting(
-        reason: "'configsync dev' does not serve \(subject) yet"
-          + (status.obstacles(now: now).map { ": " + $0 } ?? ""))
-    }
+    let history = DirectoryHistory(of: try GitRepository(repository.path, directory: directory))
+    return .contained(head: try history.nearest(to: checkedOut))
   }
 }

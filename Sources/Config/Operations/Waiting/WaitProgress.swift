@@ -3,6 +3,17 @@ import Synchronization
 
 /// Tells the user what a wait is waiting for, and repeats nothing. All commands that wait share it.
 package final class WaitProgress: Sendable {
+  /// A message for the user.
+  package enum Notice: Equatable, Sendable {
+    /// The reason why the wait continues.
+    case obstacle(String)
+    /// The same, if it is worth a message only once it has outlasted an ordinary poll.
+    case delay(String)
+    /// The same, if it is worth a message only at the timeout.
+    case silence(String)
+    case remark(String)
+  }
+
   private struct State {
     var obstacle: String = "the cluster has not responded"
     /// The latest messages. Those of several clusters alternate.
@@ -25,7 +36,7 @@ package final class WaitProgress: Sendable {
   package var obstacle: String { state.withLock { $0.obstacle } }
   package var isQuiet: Bool { .now <= start + Self.quietPeriod }
 
-  package func note(_ notice: StoreWait.Notice) {
+  package func note(_ notice: Notice) {
     switch notice {
     case .delay(let text) where !isQuiet, .obstacle(let text):
       let isNew: Bool = state.withLock { state in

@@ -156,11 +156,13 @@ struct RevisionWriter {
     try await provenance(of: plan, publishing: desired, in: publication, application).write(
       to: &record)
     record.undoes = await revisions(undoneBy: desired, claimedBy: publication.claim)
+    let base: CommitID? = await addOutcomes(of: publication, publishing: desired, to: &record)
     let changed = Set((plan.puts.map(\.path) + plan.deletes).map(\.text))
     let included: [IncludedCommit] = await CarriedCommits(
-      inputs: inputs, keys: desired, changed: changed, credits: record.credits ?? []
+      inputs: inputs, keys: desired, changed: changed, credits: record.credits ?? [],
+      previousKeys: previousKeys
     )
-    .list(in: publication, after: store.actual.head)
+    .list(in: publication, after: base)
     record.includes = included.isEmpty ? nil : included
   }
 
@@ -217,7 +219,9 @@ extension CommitRecord {
     record.changes?.keys = nil
     record.changes?.types = nil
     record.includes = includes?.suffix(BacklogLimits.batch).map {
-      IncludedCommit($0.facts, fate: $0.fate, keys: nil)
+      var included = IncludedCommit($0.facts, fate: $0.fate, keys: nil)
+      included.skipped = $0.skipped
+      return included
     }
     if credits != nil || provenance?.unchanged != nil || provenance?.unknown != nil {
       record.credits = nil

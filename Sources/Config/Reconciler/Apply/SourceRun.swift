@@ -60,7 +60,7 @@ final class SourceRun {
     guard store.actual.mode != .suspended || options.plansAhead else {
       report = try await runner.run()
       describeStore()
-      return await describeWaitingCommits(by: runner.unrelated)
+      return await describeWaitingCommits(by: runner)
     }
     let isFirstRead: Bool = !store.actual.prefixes.contains(report.prefix)
     let looksForDrift: Bool = try await isDriftCheckDue()
@@ -94,12 +94,16 @@ final class SourceRun {
     if store.actual.head != nil, case .missing(let prefix) = store.actual.marks.permission {
       report.deniedMarks = prefix
     }
-    await describeWaitingCommits(by: runner.unrelated)
+    await describeWaitingCommits(by: runner)
   }
 
-  private func describeWaitingCommits(by unrelated: UnrelatedCommits) async {
+  private func describeWaitingCommits(by runner: StepRunner) async {
+    // The commits of this run are live, so it must not fail now. The next one writes the record.
+    try? await ProgressWriter(
+      inputs: inputs, store: store, reader: runner.observer.reader, unrelated: runner.unrelated
+    ).write()
     guard report.state.kind != .running else { return }
-    report.latestConcerning = await unrelated.latestConcerning()
+    report.latestConcerning = await runner.unrelated.latestConcerning()
     report.hasOnlyUnrelatedCommits = report.latestConcerning == nil
   }
 

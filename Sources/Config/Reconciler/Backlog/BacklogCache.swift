@@ -35,6 +35,8 @@ final class BacklogCache: @unchecked Sendable {
   var breakage: (tip: CommitID, commit: CommitFacts?)?
   /// The answers of `UnrelatedCommits`.
   var unrelated: [CommitID: Bool] = [:]
+  /// The entries of the progress record.
+  var waiting: [CommitID: SourceProgress.WaitingCommit] = [:]
   /// The states of compiled commits; nil for one that has errors.
   var states: [LiveFiles: PublishedState?] = [:] {
     didSet { if states.count > BacklogLimits.historyStates { states = [:] } }
@@ -80,6 +82,7 @@ final class BacklogCache: @unchecked Sendable {
     rules = nil
     breakage = nil
     unrelated = [:]
+    waiting = [:]
     catchUp = nil
     files = live
   }

@@ -20,23 +20,22 @@ public struct CommitReview: Sendable {
   package static let thoroughDepths: [Int] = [80, 100]
 
   package var source: any ConfigSource
-  package let cache: CompileCache
+  private let view: SourceView
   private let cut: Set<CommitID>
-  /// True if the reconciler requires signatures, whatever the repository says.
-  package var requiresSignatures: Bool = false
-  /// Nil without a store.
-  package var facts: SourceFacts?
-  /// Matters only for freezes and the revert window.
-  package var clock = ReconcilerClock(now: { 0 }, offset: { _, _ in 0 })
   /// See `ReconcileOptions.presumedApprovers`.
   package var presumedApprovers: [CommitID: [String]] = [:]
 
   /// - Parameter cut: commits whose parents the source lacks, as in a shallow clone.
-  public init(of source: some ConfigSource, cache: CompileCache, cut: Set<CommitID> = []) {
+  package init(of source: some ConfigSource, as view: SourceView, cut: Set<CommitID> = []) {
     self.source = source
-    self.cache = cache
+    self.view = view
     self.cut = cut
   }
+
+  package var cache: CompileCache { view.cache }
+  package var facts: SourceFacts? { view.facts }
+  package var clock: ReconcilerClock { view.clock }
+  package var requiresSignatures: Bool { view.requiresSignatures }
 
   /// Judges a commit.
   ///

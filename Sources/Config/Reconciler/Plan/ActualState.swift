@@ -30,6 +30,8 @@ public struct ActualState: Sendable {
   var ownership: Ownership = Ownership()
   /// Commits that were refused since the head was applied, as far as known.
   var refusals: Set<CommitID> = []
+  /// The progress record, and its revision, which is 0 if there is none; nil until it is read.
+  var progress: (record: SourceProgress, revision: Int64)?
   /// Commits that an operator has rejected.
   public var rejections: [CommitID: RejectionRecord] = [:]
   var rejectionRevisions: [CommitID: Int64] = [:]

@@ -9,6 +9,8 @@ struct CarriedCommits {
   let keys: KeySpace
   let changed: Set<String>
   let credits: [CommitRecord.Credit]
+  /// Returns the keys that are live before the revision. It is called only if the revision carries a commit.
+  let previousKeys: () async -> KeySpace?
 
   /// - Parameter head: the live commit; nil before the first.
   func list(in publication: Publication, after head: CommitID?) async -> [IncludedCommit] {
@@ -32,20 +34,38 @@ struct CarriedCommits {
       inputs.clock.uptime() + (AuthorSearch.Budget.revision.duration ?? .zero)
     var found: [IncludedCommit] = []
     var bytes: Int = 0
-    for commit in commits.filter({ $0 != own }).suffix(IncludedCommit.limit).reversed() {
+    commits.removeAll { $0 == own }
+    let previous: KeySpace = commits.isEmpty ? .empty : await previousKeys() ?? keys
+    for commit in commits.suffix(IncludedCommit.limit).reversed() {
       Watchdog.noteProgress()
       guard let facts: CommitFacts = try? await inputs.source.withoutFetching.facts(of: commit)
       else { continue }
       var included = IncludedCommit(valid[commit] ?? facts, fate: .replaced, keys: nil)
       if inputs.clock.uptime() <= deadline, bytes < IncludedCommit.keyBytes {
         try? await compare(&included, with: own)
+        included.skipped = await skippedKeys(of: facts, after: previous)
+        included.reach = await inputs.reach(of: facts)
       }
-      bytes += (included.keys ?? []).reduce(0) { $0 + $1.utf8.count }
+      let lists: [[String]?] = [
+        included.keys, included.skipped?.entries, included.reach?.keys?.entries,
+      ]
+      bytes += lists.flatMap { $0 ?? [] }.reduce(0) { $0 + $1.utf8.count }
       if bytes > IncludedCommit.keyBytes { included.keys = nil }
       if valid[commit] != nil { included.fate = nil }
       found.append(included)
     }
     return found.reversed()
+  }
+
+  /// See `IncludedCommit.skipped`.
+  private func skippedKeys(of facts: CommitFacts, after previous: KeySpace) async -> KeyPatterns? {
+    await inputs.changes(of: facts)?.edits(given: previous).map { edits in
+      KeyPatterns(
+        edits.filter {
+          !$0.edit.isPresent(inAnyOf: [keys.part(at: $0.key), previous.part(at: $0.key)])
+        }
+        .map(\.key.text))
+    }
   }
 
   /// Fills in the keys and the fate of a commit.

@@ -17,8 +17,7 @@ extension RevisionWriter {
     // Readers look up unchanged keys in earlier records, which don't explain them in these cases.
     var previous: KeySpace?
     if application == .first, store.actual.mode != .overridden, !store.actual.isScopePending {
-      previous =
-        if let known = store.actual.published { known } else { await store.compileLive()?.keySpace }
+      previous = await previousKeys()
     }
     if let previous { found.unchanged = written.filter { previous[$0].hasValue(of: keys[$0]) } }
     let isDirect: Bool = previous != nil && facts.parents == [store.actual.head]

@@ -14,11 +14,11 @@ struct UnrelatedCommits {
     guard !inputs.scope.only.isAll, !inputs.options.plansAhead, store.actual.head != nil else {
       return nil
     }
-    var review = CommitReview(of: inputs.source, cache: inputs.cache)
-    review.requiresSignatures = inputs.options.requiresSignatures
-    review.facts = SourceFacts(of: store.actual, inputs: inputs)
-    review.clock = inputs.clock
-    return SourceConcern(of: review)
+    let view = SourceView(
+      facts: SourceFacts(of: store.actual, inputs: inputs),
+      requiresSignatures: inputs.options.requiresSignatures, clock: inputs.clock,
+      cache: inputs.cache)
+    return SourceConcern(of: CommitReview(of: inputs.source, as: view))
   }
 
   /// Returns true if a waiting commit doesn't concern the source.

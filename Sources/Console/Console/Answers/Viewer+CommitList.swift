@@ -77,8 +77,7 @@ extension Viewer {
     } else if query["result"] != "waiting" {
       try await scanEntries(before: end, &search)
     }
-    var waiting: [CommitRow] = []
-    for source in sources { waiting += try await waitingRows(of: source).filter(search.wants) }
+    let waiting: [CommitRow] = waitingCommits.filter(search.wants)
     let latest: [CommitRow] = try await entries(
       .older, than: now + 1, count: ConsoleLimits.nearbyEntries
     ).map(CommitRow.init)
@@ -129,7 +128,7 @@ extension Viewer {
   private func scanEntries(before end: Int64, _ search: inout CommitSearch) async throws {
     let later: [AuditEntry] =
       end > now ? [] : try await entries(.newer, than: end - 1, count: ConsoleLimits.nearbyEntries)
-    var reverts: Reverts = Reverts(later)
+    var reversals = Reversals(later)
     let drifted: [CorrectionRecord.Key] =
       later.flatMap { $0.correction?.keys ?? [] } + sources.flatMap { $0.state?.keys ?? [] }
     var manual: Set<Int64> = Set(drifted.compactMap(\.revision).filter { $0 < end })
@@ -151,11 +150,11 @@ extension Viewer {
         continue
       }
       upcoming = try await cursor.next()
-      reverts.add(entry)
+      reversals.add(entry)
       manual.formUnion(
         (entry.correction?.keys ?? []).compactMap(\.revision).filter { $0 < revision })
       guard search.wants(CommitRow(entry), of: entry) else { continue }
-      try await consider(revision, entry: entry, revertedBy: reverts.revert(of: entry), &search)
+      try await consider(revision, entry: entry, revertedBy: reversals.revert(of: entry), &search)
     }
   }
 
@@ -226,27 +225,5 @@ extension Viewer {
       }
     }
     return totals
-  }
-}
-
-/// The reverts among some commits, by the commit that they undo.
-struct Reverts {
-  private var reverts: [CommitID: CommitID] = [:]
-
-  init(_ entries: [AuditEntry]) {
-    for entry in entries.sorted(by: { $0.revision > $1.revision }) { add(entry) }
-  }
-
-  /// Adds an entry that is older than the others. Of several reverts of a commit, the oldest counts.
-  mutating func add(_ entry: AuditEntry) {
-    guard let facts = entry.applied?.facts, facts.subject.hasPrefix("Revert"),
-      let match = facts.body?.firstMatch(of: /This reverts commit ([0-9a-f]{40})/),
-      let undone = CommitID(match.1)
-    else { return }
-    reverts[undone] = facts.commit
-  }
-
-  func revert(of entry: AuditEntry) -> CommitID? {
-    entry.applied.flatMap { reverts[$0.facts.commit] }
   }
 }

@@ -40,17 +40,11 @@ extension Viewer {
     return try await records.entries(at: [revision])[revision]
   }
 
-  /// Returns the commits of the followed branch that the store has neither applied nor refused.
-  func waitingRows(of source: Ledger.Source) async throws -> [CommitRow] {
-    var rows: [CommitRow] = []
-    for facts in repositories[source.name]?.known.recent ?? [] {
-      if source.status.liveFiles?.reverts.contains(facts.commit) == true { continue }
-      guard facts.commit != source.status.head?.commit,
-        try await records.latestRevision(ofCommit: facts.commit.text, in: [source.name]) == nil
-      else { break }
-      rows.append(CommitRow(waiting: facts, in: source.name))
+  /// The commits that reconcilers have seen, and have neither applied nor refused; latest first within each source.
+  var waitingCommits: [CommitRow] {
+    sources.flatMap { source in
+      source.status.waitingCommits.reversed().map { CommitRow(waiting: $0.facts, in: source.name) }
     }
-    return rows
   }
 
   /// Returns the row of a revision with its counts and findings; nil if the user sees nothing of it.
@@ -138,11 +132,10 @@ extension Viewer {
     var named: Int64? = try? revision(id)
     if named == nil { named = try await revision(ofCommit: id) }
     if let named, let page = try await page(at: named) { return page }
-    for source in sources where id.count >= 7 {
-      let waiting: [CommitRow] = try await waitingRows(of: source)
-      guard var row = waiting.first(where: { $0.commit?.text.hasPrefix(id.lowercased()) == true })
-      else { continue }
-      row.link(to: repositories[source.name]?.pages)
+    if id.count >= 7,
+      var row = waitingCommits.first(where: { $0.commit?.text.hasPrefix(id.lowercased()) == true })
+    {
+      row.link(to: row.source.flatMap { repositories[$0]?.pages })
       return CommitPage(commit: row)
     }
     throw ConsoleError(
@@ -171,7 +164,7 @@ extension Viewer {
         if event.kind == .failed, !readsAll(of: entry.source) { event.reason = nil }
         return event
       }.fitting()
-      row.revertedBy = Reverts(later).revert(of: entry)
+      row.revertedBy = Reversals(later).revert(of: entry)
     }
     return CommitPage(
       commit: row,

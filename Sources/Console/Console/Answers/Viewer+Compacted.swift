@@ -13,7 +13,7 @@ extension Viewer {
 
   private var history: HistoryReader {
     // The user or the console may have no access to the repository now.
-    HistoryReader(of: records) { files, source in
+    HistoryReader(of: records, through: self) { files, source in
       try? await repository(of: source)?.keys(of: files, only: filter(of: source))
     }
   }
@@ -26,11 +26,8 @@ extension Viewer {
     let isExact: Bool =
       recorded.map { $0.isComplete && !$0.listed.contains { $0.kind == .written } } ?? false
     if !isExact, let stored = try await changes(at: revision) { return (stored, true) }
-    guard let recorded else { return ([], false) }
-    let changes: [KeyChange] = recorded.listed.filter { visible.contains($0.key) }.map {
-      KeyChange($0.key, existed: $0.kind != .added, exists: $0.kind != .removed)
-    }
-    return (changes, recorded.isComplete)
+    guard let entry, let recorded else { return ([], false) }
+    return (history.recordedChanges(of: entry).map(KeyChange.init), recorded.isComplete)
   }
 
   /// Returns the difference that a compacted revision made.
@@ -40,14 +37,15 @@ extension Viewer {
     guard let entry = try await entry(at: revision), knows(entry.source) else {
       throw ConsoleError.compacted
     }
-    let (changes, isComplete) = try await knownChanges(at: revision, entry: entry)
+    let (changes, isComplete) = try await history.changes(at: revision, entry: entry)
     let keys: HistoryReader.CommitKeys = try await history.keys(around: entry)
     let note: String =
       "This revision was compacted. "
       + (keys.after == nil ? "Its keys come from its record." : "Its values come from Git.")
       + (isComplete ? "" : " Not all of its keys were recorded, so it may have changed more.")
     return Difference(
-      changes: changes, from: revision - 1, to: .revision(revision), places: places(of: entry),
+      changes: changes.map(KeyChange.init), from: revision - 1, to: .revision(revision),
+      places: places(of: entry),
       list: ChangeList(files: files(of: entry), note: note), commitKeys: keys, entry: entry)
   }
 
@@ -55,25 +53,27 @@ extension Viewer {
   func contents(
     of changes: [KeyChange], at revision: Int64, from keys: HistoryReader.CommitKeys
   ) async throws -> [(StoredItem.Content, StoredItem.Content)] {
-    let names: [KeyBytes] = changes.map(\.key)
-    var stored: [StoredItem?]? = try await unlessCompacted {
-      try await items(of: names, at: revision)
+    let recorded: [PastChange] = changes.map {
+      PastChange(
+        key: $0.key, old: $0.existed ? .compacted : .absent, new: $0.exists ? .compacted : .absent)
     }
-    if stored == nil { stored = try await items(of: names, at: now) }
-    return zip(changes, stored ?? []).map { change, item in
-      let new: StoredItem.Content =
-        item.flatMap { $0.modRevision == revision ? $0.content : nil }
-        ?? content(
-          PastValue.compacted.recovering(change.key, from: keys.after), of: change.key, beside: item
-        )
-      return (
-        change.existed
-          ? content(
-            PastValue.compacted.recovering(change.key, from: keys.before), of: change.key,
-            beside: item) : .absent,
-        change.exists ? new : .absent
+    let past: [PastChange] = try await history.addingValues(to: recorded, at: revision) { keys }
+    let stored: [StoredItem?] = try await oldestItems(of: changes.map(\.key), from: revision)
+    return zip(past, stored).map { change, item in
+      (
+        content(change.old, of: change.key, beside: item),
+        content(change.new, of: change.key, beside: change.new.isFromGit ? item : nil)
       )
     }
+  }
+
+  /// Reads some ascending keys as of a revision or, if that is compacted, as they are now.
+  private func oldestItems(of keys: [KeyBytes], from revision: Int64) async throws -> [StoredItem?]
+  {
+    if let stored = try await unlessCompacted({ try await items(of: keys, at: revision) }) {
+      return stored
+    }
+    return try await items(of: keys, at: now)
   }
 
   /// Returns true if the store has compacted any history.
@@ -95,16 +95,7 @@ extension Viewer {
     let live: StoredItem? = try await items(in: span, at: now, limit: 1).first
     let versions: [HistoryReader.Version] = try await history.versions(
       of: key, along: trail, before: revision, readableAt: now
-    ) { revision in
-      guard
-        let item: StoredItem = try await unlessCompacted({
-          try await items(in: span, at: revision, limit: 1)
-        })?.first
-      else { return [] }
-      let bytes: [UInt8] =
-        if case .bytes(let bytes) = item.content { bytes } else { PastValue.redacted }
-      return [HistoryReader.Version(revision: item.modRevision, value: .stored(bytes))]
-    }
+    )
     return (
       versions.map {
         PastVersion(
@@ -124,5 +115,44 @@ extension Viewer {
       bytes == PastValue.redacted ? .sealed : .bytes(bytes), of: key,
       before: stored?.content ?? .absent
     ).content
+  }
+}
+
+extension Viewer: VisibleStore {
+  func isVisible(_ key: [UInt8]) -> Bool { visible.contains(key) }
+
+  /// Without a list of keys, it examines only the first `ConsoleLimits.scannedKeys`.
+  func survivors(of revision: Int64, in span: KeySpan, among keys: [[UInt8]]?) async throws
+    -> [PastChange]
+  {
+    let found: [StoredItem] =
+      if let keys { try await oldestItems(of: keys, from: revision).compactMap(\.self) } else {
+        try await items(in: span, at: now, limit: ConsoleLimits.scannedKeys)
+      }
+    return found.filter { $0.modRevision == revision }.map {
+      PastChange(
+        key: $0.key, old: $0.createRevision == revision ? .absent : .compacted, new: $0.pastValue)
+    }
+  }
+
+  func versions(of key: [UInt8], asOf revision: Int64) async throws -> [HistoryReader.Version] {
+    let found: [StoredItem]? = try await unlessCompacted {
+      try await items(in: KeySpan(key: key), at: revision, limit: 1)
+    }
+    return (found ?? []).map {
+      HistoryReader.Version(revision: $0.modRevision, value: $0.pastValue)
+    }
+  }
+}
+
+extension StoredItem {
+  fileprivate var pastValue: PastValue {
+    if case .bytes(let bytes) = content { .stored(bytes) } else { .stored(PastValue.redacted) }
+  }
+}
+
+extension KeyChange {
+  fileprivate init(_ past: PastChange) {
+    self.init(past.key, existed: past.old != .absent, exists: past.new != .absent)
   }
 }

@@ -38,6 +38,8 @@ extension Viewer {
     let consumers: [[ConsumerRecord]]
     /// The prefixes of the consumers with a problem, and the keys that have drifted.
     let troubled: PrefixIndex
+    /// The sources whose commits can go live.
+    let working: Set<String>
     /// The staged prefixes of the rollouts, by the state that they give a service.
     let staged: [(state: Overview.Cell.State, prefixes: PrefixIndex)]
 
@@ -136,7 +138,8 @@ extension Viewer {
       consumers: Array(
         Dictionary(grouping: (report.consumers ?? []).filter(\.counts)) { $0.key ?? $0.prefix }
           .values),
-      troubled: PrefixIndex(report.problems.flatMap { $0.prefixes ?? [] } + drifted), staged: staged
+      troubled: PrefixIndex(report.problems.flatMap { $0.prefixes ?? [] } + drifted),
+      working: Set(sources.map(\.status).filter(report.isWorking).map(\.name)), staged: staged
     )
   }
 
@@ -178,9 +181,10 @@ extension Viewer {
         || !place.isFlat && span.contains(Array(group[0].prefix.utf8))
     }
     let instances: Int = ConsumerRecord.countInstances(of: own.flatMap(\.self))
-    // A source whose records the user may not read could have a failed rollout.
+    // If its source is held up, or the user may not read that source's records, the service may lack a commit.
     let isKnown: Bool =
-      instances > 0 && ledger.source(of: span.start).map { knows($0.name) } != false
+      instances > 0
+      && ledger.source(of: span.start).map { surroundings.working.contains($0.name) } != false
     let state: Overview.Cell.State =
       surroundings.state(of: place) ?? (isKnown ? .healthy : .unknown)
     return Overview.Cell(

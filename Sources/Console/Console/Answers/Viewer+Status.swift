@@ -174,7 +174,8 @@ extension Viewer {
       head: source.head.map(CommitRow.init),
       keys: source.head == nil
         ? 0 : try await count(in: KeySpan(prefix: source.prefix.utf8), at: now),
-      waiting: max(staged, try await waitingRows(of: source).count), daemon: source.daemon,
+      waiting: max(staged, waitingCommits.filter { $0.source == source.name }.count),
+      daemon: source.daemon,
       committed: source.head?.facts?.committer.time,
       url: repository?.source.url, hasRepository: repository != nil,
       isRepositoryDenied: repository == nil && repositories[source.name] != nil,

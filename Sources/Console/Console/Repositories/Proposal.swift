@@ -50,16 +50,13 @@ struct Proposal: Sendable {
 
   var isRollback: Bool { if case .undo = order.wish { true } else { false } }
 
-  /// - Parameter requiresSignatures: true if the reconciler's own settings require them.
   init(
-    _ order: Order, requiringSignatures requiresSignatures: Bool, of stored: StoredSource,
-    in repository: GitRepository,
-    _ cache: CompileCache
+    _ order: Order, of stored: StoredSource, in repository: GitRepository, _ cache: CompileCache
   ) async throws {
     self.order = order
     facts = try await stored.facts()
     let (commit, rollback, edit) = try await Proposal.write(
-      order, requiringSignatures: requiresSignatures, of: stored, in: repository, cache)
+      order, of: stored, in: repository, cache)
     purpose = try rollback?.purpose(in: repository) ?? edit?.purpose ?? []
     warnings =
       rollback?.preview.allWarnings ?? edit.map { Proposal.warnings(of: $0, only: order.only) }
@@ -71,11 +68,10 @@ struct Proposal: Sendable {
     hasPendingCommits = try await history.resolve(order.tip.text) != order.head && !isAlone
     var findings: [Diagnostic] = rollback?.refusal?.errors ?? []
     if rollback == nil, judged != order.head {
-      let result: (diagnostics: [Diagnostic], warnings: [String]) = try await Proposal.forecast(
-        of: commit, making: edit, for: order, requiringSignatures: requiresSignatures, of: stored,
-        in: repository, cache)
-      findings = result.diagnostics
-      warnings += result.warnings
+      let plan: ChangePlan = try await Proposal.plan(
+        of: commit, making: edit, for: stored, in: repository, cache)
+      findings = plan.diagnostics
+      warnings += plan.warnings
     }
     verdict = RefusalRecord(
       facts: try repository.facts(of: commit),
@@ -115,24 +111,18 @@ struct Proposal: Sendable {
     return paragraphs.compactMap(\.self).joined(separator: "\n\n")
   }
 
-  /// Predicts the fate of an edit or of a branch's merge.
-  private static func forecast(
-    of commit: CommitID, making edit: KeyEdit?, for order: Order,
-    requiringSignatures requiresSignatures: Bool,
-    of stored: StoredSource, in repository: GitRepository, _ cache: CompileCache
-  ) async throws -> (diagnostics: [Diagnostic], warnings: [String]) {
-    guard
-      let forecast = try await ChangeForecast(
-        of: commit, changing: edit?.changedFields, for: stored, in: repository,
-        requiresSignatures: requiresSignatures, clock: .system, cache: cache)
-    else {
-      // The branch was rewritten.
-      let history = GitConfigSource(repository)
-      var review = CommitReview(of: history, cache: cache)
-      review.requiresSignatures = requiresSignatures
-      return (try await review.judge(history.resolve(commit.text), on: order.live).diagnostics, [])
-    }
-    return (forecast.compilation.diagnostics, forecast.warnings)
+  /// Validates an edit in each source of this cluster whose keys it changes, or a branch's merge in its own.
+  private static func plan(
+    of commit: CommitID, making edit: KeyEdit?, for stored: StoredSource,
+    in repository: GitRepository, _ cache: CompileCache
+  ) async throws -> ChangePlan {
+    let reach = await ReachedSources(
+      of: stored.status, clone: repository,
+      in: ClusterGroup(current: ClusterSession(records: stored.records)))
+    return try await ChangePlan(
+      of: commit, changing: edit?.changedFields,
+      in: ChangeCoverage(includingChosen: edit?.diff.changes.map(\.key) ?? [], among: reach),
+      of: repository, clock: .system, cache: cache)
   }
 
   /// - Throws: `ConsoleError` if an edit sets or copies a key that the source doesn't publish.
@@ -202,18 +192,16 @@ struct Proposal: Sendable {
   }
 
   private static func write(
-    _ order: Order, requiringSignatures requiresSignatures: Bool, of stored: StoredSource,
-    in repository: GitRepository, _ cache: CompileCache
+    _ order: Order, of stored: StoredSource, in repository: GitRepository, _ cache: CompileCache
   ) async throws -> (commit: CommitID, rollback: RollbackPlanner.Decision?, edit: KeyEdit?) {
     func commit(_ step: GitRepository.Step, _ message: String) throws -> CommitID {
       try repository.commit(step, onto: order.tip, by: order.author, message: message + "\n")
     }
     switch order.wish {
     case .undo(let point):
-      var planner = RollbackPlanner(
+      let planner = RollbackPlanner(
         for: RollbackRequest(.undo(point)), of: stored, in: repository,
         clock: .system, cache: cache)
-      planner.requiresSignatures = requiresSignatures
       let decision: RollbackPlanner.Decision = try await planner.decide(onto: order.tip) {
         tree, message in
         try commit(.tree(tree), String(message.dropLast()))

@@ -160,7 +160,7 @@ actor SourceRepository {
       let made: Proposal =
         if let proposal { proposal } else {
           try await Proposal(
-            order, requiringSignatures: source.requiresSignatures, of: stored, in: clone.repository,
+            order, of: stored, in: clone.repository,
             cache.publishing(only: order.only))
         }
       if proposal == nil { proposals = (proposals + [made]).suffix(ConsoleLimits.proposals) }

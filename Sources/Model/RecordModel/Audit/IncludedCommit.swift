@@ -19,6 +19,9 @@ package struct IncludedCommit: Hashable, Sendable {
   package var fate: Fate?
   /// The changed keys in which the revision has an edit of this commit; nil if they are unknown.
   package var keys: [String]?
+  /// The keys in which a value of this commit was live neither before nor after the revision; nil if that is unknown.
+  package var skipped: KeyPatterns?
+  package var reach: CommitReach?
 
   package init(_ facts: CommitFacts, fate: Fate?, keys: [String]?) {
     self.facts = facts
@@ -29,13 +32,15 @@ package struct IncludedCommit: Hashable, Sendable {
 }
 
 extension IncludedCommit: Codable {
-  private enum CodingKeys: String, CodingKey { case fate, keys }
+  private enum CodingKeys: String, CodingKey { case fate, keys, skipped, reach }
 
   package init(from decoder: any Decoder) throws {
     facts = try CommitFacts(from: decoder)
     let container = try decoder.container(keyedBy: CodingKeys.self)
     fate = try container.decodeIfPresent(Fate.self, forKey: .fate)
     keys = try container.decodeIfPresent([String].self, forKey: .keys)
+    skipped = try container.decodeIfPresent(KeyPatterns.self, forKey: .skipped)
+    reach = try container.decodeIfPresent(CommitReach.self, forKey: .reach)
   }
 
   package func encode(to encoder: any Encoder) throws {
@@ -43,6 +48,8 @@ extension IncludedCommit: Codable {
     var container = encoder.container(keyedBy: CodingKeys.self)
     try container.encodeIfPresent(fate, forKey: .fate)
     try container.encodeIfPresent(keys, forKey: .keys)
+    try container.encodeIfPresent(skipped, forKey: .skipped)
+    try container.encodeIfPresent(reach, forKey: .reach)
   }
 }
 

@@ -105,16 +105,13 @@ extension RecordReader {
   ///   - limit: the number of entries that are searched; by default, `RecordLimits.page`.
   ///   - excluded: the sources that are not searched.
   package func entry(
-    carrying prefix: String, of source: String? = nil, limit: Int? = nil,
-    except excluded: Set<String> = []
+    carrying prefix: String, of source: String? = nil, limit: Int? = nil, after revision: Int64 = 0
   ) async throws -> AuditEntry? {
-    var names: [String]? = source.map { [$0] }
-    if source == nil, !excluded.isEmpty {
-      names = try await sources().filter { !excluded.contains($0) }
-    }
-    var cursor: AuditCursor = entries(.older, than: .max, of: names, pageSize: 8)
+    var cursor: AuditCursor = entries(.older, than: .max, of: source.map { [$0] }, pageSize: 8)
     for _ in 0..<(limit ?? RecordLimits.page) {
-      guard let entry: AuditEntry = try await cursor.next() else { break }
+      guard let entry: AuditEntry = try await cursor.next(), entry.revision > revision else {
+        break
+      }
       guard let record: CommitRecord = entry.applied, record.files?.isAhead != false else {
         continue
       }

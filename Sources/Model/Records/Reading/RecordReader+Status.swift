@@ -14,6 +14,11 @@ extension RecordReader {
     return all
   }
 
+  /// Returns the status of every source, without the unclaimed keys and pending scopes that `statuses` adds.
+  package func plainStatuses() async throws -> [SourceStatus] {
+    try await collectFromSources { try await status(of: $0).map { [$0] } ?? [] }
+  }
+
   /// Returns the first keys that a source has written and then delegated or released, and that no other source covers.
   package func unclaimedKeys(of source: SourceStatus, among all: [SourceStatus]) async -> [String] {
     // A monitoring user may read the records, but not the keys. The members' metrics still have the problem.
@@ -72,10 +77,12 @@ extension RecordReader {
       status?.live = try await commits(startingWith: live.text, of: source).first
     }
     // The reconciler replaces a corrupt record.
-    status?.markDenial = stored.first {
-      $0.key.elementsEqual(MarkDenialRecord.key(of: source).utf8)
+    func decoded<Value: Decodable>(_ key: String) -> Value? {
+      stored.first { $0.key.elementsEqual(key.utf8) }
+        .flatMap { try? ReservedKeys.decode(from: $0.value) }
     }
-    .flatMap { try? ReservedKeys.decode(from: $0.value) }
+    status?.markDenial = decoded(MarkDenialRecord.key(of: source))
+    status?.add(decoded(SourceProgress.key(of: source)) ?? SourceProgress())
     status?.add(
       SourceRollouts(of: source, from: stored), refusals: refused.compactMap(RefusedCommit.init))
     return status

@@ -43,7 +43,9 @@ package struct ClusterStatus: Sendable, Encodable {
     package var appliedAt: String?
     /// Refused commits that are newer than the applied one.
     package var refused: [Refusal]
-    /// The one of them that introduced the error.
+    /// The commits that the reconciler has seen, and has neither applied nor refused, oldest first; nil if there are none.
+    package var waiting: [CommitID]?
+    /// The refused commit that introduced the error.
     package var brokenBy: String?
     /// The state for people, such as `in sync` or `no reconciler`.
     package var summary: String
@@ -158,6 +160,8 @@ extension ClusterStatus.Source {
       refused: status.openRefusals.map(ClusterStatus.Refusal.init),
       summary: report.summary(of: status), repository: status.repository, branch: status.branch,
       lastPoll: lastPoll, missingGrant: status.markDenial?.prefix, rollout: status.rollout)
+    let open: [CommitID] = status.waitingCommits.filter { !$0.isUnrelated }.map(\.facts.commit)
+    waiting = open.isEmpty ? nil : open
     only = status.scope.only.stored
     access = status.scope.accessSetting
     widerConsumers = report.widerConsumers(of: status)?.instances

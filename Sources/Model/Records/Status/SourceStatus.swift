@@ -20,6 +20,8 @@ package struct SourceStatus: Sendable {
   package private(set) var registration: RegistrationRecord?
   /// The reconciler's missing permission for type marks; nil if none is missing.
   package internal(set) var markDenial: MarkDenialRecord?
+  /// The commits that the reconciler has seen, and that have no record of their own.
+  package private(set) var progress = SourceProgress()
   /// The change of scope that the source has yet to apply. `RecordReader.status(of:)` doesn't read it.
   package var pendingScope: ScopeChangeRecord?
   /// The first keys that the source has delegated or released, and that no other source has taken over.
@@ -123,6 +125,13 @@ package struct SourceStatus: Sendable {
 
   /// True if the source has a rollout record that this version can't decode.
   package var isRolloutUnreadable: Bool { rollouts.unreadableKey != nil }
+
+  mutating func add(_ found: SourceProgress) { progress = found.following(head?.commit) }
+
+  /// The commits that are neither live nor refused, oldest first.
+  package var waitingCommits: [SourceProgress.WaitingCommit] {
+    progress.waiting.filter { !$0.isRefused }
+  }
 
   /// Adds the rollouts, and closes the refusals that a staged or queued commit fixes.
   mutating func add(_ found: SourceRollouts, refusals: [RefusedCommit]) {

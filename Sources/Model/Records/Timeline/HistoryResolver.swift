@@ -10,7 +10,7 @@ package struct HistoryResolver {
     case tooEarly(time: String)
     /// A restore has lost the records between this revision and the time.
     case inGap(after: Int64)
-    case notApplied(commit: String, fate: CommitFate)
+    case notApplied(commit: String, outcome: SourceOutcome)
     case otherSource(revision: Int64, source: String)
   }
 
@@ -48,10 +48,7 @@ package struct HistoryResolver {
       return number
     case .commit(let prefix):
       if let found: Int64 = try await revision(ofCommit: prefix) { return found }
-      let fate: CommitFate =
-        prefix.count < HistoryPoint.shortestCommitID
-        ? .pending : try await records.fate(ofCommit: prefix, in: source)
-      throw Failure.notApplied(commit: prefix, fate: fate)
+      throw Failure.notApplied(commit: prefix, outcome: try await obstacle(of: prefix))
     case .time(let time):
       let sources: [String] = if let source { [source] } else { try await records.sources() }
       guard
@@ -72,6 +69,20 @@ package struct HistoryResolver {
       else { throw Failure.unknownName(name) }
       return latest.revision
     }
+  }
+
+  /// Returns a refusal or a rollout that keeps a commit from having a revision; `unseen` if there is none.
+  private func obstacle(of commit: String) async throws -> SourceOutcome {
+    guard commit.count >= HistoryPoint.shortestCommitID else { return .unseen }
+    let sources: [String] = if let source { [source] } else { try await records.sources() }
+    for source in sources {
+      let outcome: SourceOutcome = try await records.outcome(of: commit, in: source)
+      switch outcome {
+      case .refused, .rolloutFailed, .staged, .queued: return outcome
+      default: continue
+      }
+    }
+    return .unseen
   }
 
   /// Does the same as `revision(of:)`, but refuses a revision that another source wrote.

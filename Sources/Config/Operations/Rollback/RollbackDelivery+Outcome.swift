@@ -1,0 +1,203 @@
+import Checkout
+import Compiler
+import GitSource
+import RecordModel
+import Records
+
+extension RollbackDelivery {
+  private typealias Decision = RollbackPlanner.Decision
+
+  /// Returns whether the rollback is live, after waiting for that if the user wants to.
+  package func outcome(of decision: RollbackPlanner.Decision, after handover: Handover) async throws
+    -> DeliveryOutcome
+  {
+    if handover.pullRequest != nil, let approval = decision.approval {
+      delivery.tell(approval.instruction)
+    }
+    var commit: CommitID = decision.commit
+    var outcome: DeliveryOutcome = try await outcomeInOwnSource(
+      of: decision, as: &commit, after: handover)
+    guard outcome.isLive else { return outcome }
+    if delivery.waiting == .untilLive {
+      outcome = try await self.outcome(inOtherSourcesOf: decision, as: commit, given: outcome)
+    }
+    if outcome.isLive, source?.followsCheckout == true, repository.hasRemote {
+      outcome.message += ", only in 'configsync dev'. Nothing was pushed"
+    }
+    return outcome
+  }
+
+  /// - Parameter commit: becomes the commit that has the rollback on the branch.
+  private func outcomeInOwnSource(
+    of decision: Decision, as commit: inout CommitID, after handover: Handover
+  ) async throws -> DeliveryOutcome {
+    if !decision.isNew, let source, decision.preview.changesNothing {
+      return try await verified(decision, in: source, at: nil) {
+        .unchanged(decision.preview, otherwise: $0.summary(appliedAt: nil))
+      }
+    }
+    let location: DeliveryProgress.Location =
+      handover.pullRequest.map { .pullRequest(url: $0) } ?? delivery.location(of: remote, at: site)
+    var progress = DeliveryProgress(
+      of: delivery.noun, decision.commit, at: location, source: source)
+    progress.needsApproval = decision.approval != nil
+    progress.isClusterSilent = site.isClusterSilent
+    var (report, failure): (SourceReport?, OperationError.Kind?) = (nil, nil)
+    if progress.canGoLive {
+      (report, failure) = await follow(decision, as: &commit, after: handover)
+    }
+    if let source, let revision: Int64 = report?.outcome.liveRevision {
+      return try await verified(decision, in: source, at: revision) {
+        DeliveryOutcome(live: $0.summary(appliedAt: revision), revision: revision)
+      }
+    }
+    // The values of an emergency rollback are live, whatever becomes of the commit.
+    if let source, source.emergency != nil, decision.wasLive, decision.preview.changesNothing,
+      handover.isPushed
+    {
+      return try await verified(decision, in: source, at: nil) { _ in
+        DeliveryOutcome(live: Self.summary(ofRestoredValuesWith: report?.outcome), revision: nil)
+      }
+    }
+    // A released script may run in a terminal, and keeps its exit code.
+    let fails: Bool = delivery.waiting == .untilLive || waits && !delivery.route.namesRemote
+    return DeliveryOutcome(
+      summary(of: decision, with: report, progress: progress),
+      failure: !fails ? nil : source == nil ? .unknown : failure ?? .refused)
+  }
+
+  private var waits: Bool {
+    delivery.waiting == .untilLive
+      || delivery.waiting == .interactive && delivery.route.provider == nil
+  }
+
+  /// - Returns: the source's last answer, and the failure that it means; nil for each if there was no wait.
+  private func follow(_ decision: Decision, as commit: inout CommitID, after handover: Handover)
+    async -> (SourceReport?, OperationError.Kind?)
+  {
+    let isProposed: Bool = delivery.route.provider != nil
+    // Only the reconciler can decide whether a rollback has to bake, so it is asked even without a wait.
+    guard let own: ReachedSource = reach.chosen, decision.preview.waits.isEmpty,
+      waits || decision.isStaged && !isProposed
+    else { return (nil, nil) }
+    let changesKeys: Bool = !decision.preview.changesNothing || !decision.sharedKeys.isEmpty
+    let deadline: ContinuousClock.Instant = .now + (waits && changesKeys ? delivery.timeout : .zero)
+    do {
+      if let url: String = handover.pullRequest {
+        delivery.tell("waiting for the merge of \(url)")
+        guard let merge: CommitID = try await merge(of: decision, in: own, until: deadline) else {
+          return (nil, .unknown)
+        }
+        commit = merge
+      }
+      var wait: CommitWait = delivery.wait(for: commit, in: [own], of: repository, until: deadline)
+      wait.halts = [.stopped]
+      let result: WaitResult = try await wait.run()
+      return (result.scope.covered.first, result.obstacle?.failure)
+    } catch {
+      if waits { delivery.tell("can't follow the rollback: \(error)") }
+      return (nil, .unknown)
+    }
+  }
+
+  /// Returns the commit that a pull request's merge gives the rollback; nil if the time is up.
+  private func merge(
+    of decision: Decision, in own: ReachedSource, until deadline: ContinuousClock.Instant
+  ) async throws -> CommitID? {
+    try await own.cluster.follow { session in
+      while true {
+        do {
+          let found = try await decision.recordedCommit(in: own.status, records: session.records)
+          if let found { return found }
+        } catch  where session.isTransient(error) {
+          try Task.checkCancellation()
+        }
+        if .now >= deadline { return nil }
+        try await Task.sleep(for: CommitWait.pollInterval)
+      }
+    }
+  }
+
+  /// Returns `outcome` if the store has the rollback's values, and otherwise a failure.
+  private func verified(
+    _ decision: Decision, in status: SourceStatus, at revision: Int64?,
+    outcome: (LiveCheck.Result) -> DeliveryOutcome
+  ) async throws -> DeliveryOutcome {
+    let check: LiveCheck.Result = try await delivery.group.current.follow {
+      try await $0.source(status).confirm(decision, appliedAt: revision)
+    }
+    guard let doubt: String = check.doubt else { return outcome(check) }
+    let advice: String =
+      decision.preview.manualStep.map { ". " + $0 } ?? "; see 'configsync status'"
+    return DeliveryOutcome("not live: " + doubt + advice, failure: .refused)
+  }
+
+  /// Waits for the other sources whose keys change.
+  private func outcome(
+    inOtherSourcesOf decision: Decision, as commit: CommitID, given own: DeliveryOutcome
+  ) async throws -> DeliveryOutcome {
+    let coverage: ChangeCoverage = coverage(of: decision)
+    let peers: [ReachedSource] = coverage.awaited.filter { $0.id != reach.chosen?.id }
+    var confirming: [ReachedSource] = [reach.chosen].compactMap(\.self)
+    // Waiting for a source without a reconciler is in vain, but it may have the commit already.
+    for isManual in [true, false] {
+      let sources: [ReachedSource] = peers.filter { ($0.status.reconciler == nil) == isManual }
+      guard !sources.isEmpty else { continue }
+      let result: WaitResult = try await delivery.wait(
+        for: commit, in: sources, of: repository,
+        until: .now + (isManual ? .zero : delivery.timeout)
+      ).run()
+      if let (report, failure) = result.obstacle {
+        var outcome: DeliveryOutcome = own
+        outcome.isLive = false
+        outcome.failure = isManual ? .refused : failure
+        outcome.message =
+          "not live everywhere: " + (own.revision.map { "applied as revision \($0), but " } ?? "")
+          + (report.map { summary(of: $0, lacking: commit) } ?? "\(sources.names) did not respond")
+        return outcome
+      }
+      confirming += result.scope.covered.map(\.source)
+    }
+    var outcome: DeliveryOutcome = delivery.outcome(own, confirmedBy: confirming, in: coverage)
+    outcome.revision = own.revision
+    return outcome
+  }
+
+  private func summary(of report: SourceReport, lacking commit: CommitID) -> String {
+    let source: ReachedSource = report.source
+    let obstacle: String =
+      source.status.reconciler == nil
+      ? " has no reconciler, so run '\(source.status.scope.applyCommand(for: source.status.name))'"
+      : ": " + report.summary(ofChange: commit, followedWith: source.waitCommand(for: commit))
+    return "source " + source.label + source.addressing(obstacle)
+  }
+
+  /// Returns the last line for a rollback that is not live.
+  private func summary(
+    of decision: Decision, with report: SourceReport?, progress: DeliveryProgress
+  )
+    -> String
+  {
+    if source?.mode != .suspended, let reason: String = decision.preview.waits.first?.reason,
+      progress.canGoLive, delivery.route.provider == nil
+    {
+      return "not live yet: " + reason
+    }
+    if let state: StateRecord = report?.state(among: [.stopped]) {
+      return "not live: the source has stopped: \(state.message)"
+    }
+    let outcome: SourceOutcome = report?.outcome ?? .unseen
+    if let report, outcome.appliedRevision != nil {
+      return report.summary(ofChange: decision.commit, followedWith: "")
+    }
+    return decision.isStaged || ![.unseen, .waiting].contains(outcome)
+      ? progress.summary(atGate: outcome) : progress.summary
+  }
+
+  private static func summary(ofRestoredValuesWith outcome: SourceOutcome?) -> String {
+    "live: the emergency rollback has restored these values"
+      + (outcome == .refused
+        ? ", but the source stays suspended: 'configsync status' shows what is refused on its branch"
+        : "; 'configsync status' shows whether the source has resumed")
+  }
+}

@@ -1,0 +1,92 @@
+import Compiler
+import RecordModel
+import Records
+
+extension RevisionWriter {
+  /// The number of revisions that are searched for the last one that a force push has kept. Older ones count as kept.
+  private static let searchedStates: Int = 200
+
+  /// Adds the facts from which readers get the outcome of this commit, and of those that it undoes.
+  ///
+  /// - Precondition: the record has its lineage.
+  /// - Returns: the commit after which the revision carries all others: the live one, or the last that a force push has kept.
+  func addOutcomes(
+    of publication: Publication, publishing keys: KeySpace, to record: inout CommitRecord
+  ) async -> CommitID? {
+    record.reach = await inputs.reach(
+      of: publication.facts,
+      hasOwnRevision: publication.facts.parents.first == store.actual.head
+        || store.actual.head == nil)
+    record.reverts = await revertedCommits(of: publication, publishing: keys)
+    guard let previous: CommitRecord = store.actual.amendment ?? store.actual.headRecord else {
+      record.previousReversal = 0
+      return store.actual.head
+    }
+    record.previousReversal =
+      previous.isReversal
+      ? store.actual.headRevision : previous.previousReversal ?? store.actual.headRevision
+    guard record.lineage?.after == store.actual.headRevision else { return store.actual.head }
+    let kept: (revision: Int64, commit: CommitID?) = await lastKeptState(
+      by: publication.facts.commit)
+    record.discardsAfter = kept.revision
+    return kept.commit ?? store.actual.head
+  }
+
+  /// Returns the keys that are live before the revision; nil if they are unknown.
+  func previousKeys() async -> KeySpace? {
+    if let known: KeySpace = store.actual.published { return known }
+    return await store.compileLive()?.keySpace
+  }
+
+  private func revertedCommits(of publication: Publication, publishing keys: KeySpace) async
+    -> [RevertedCommit]?
+  {
+    let named: [CommitID] =
+      (publication.claim?.named ?? [])
+      + (publication.included + [publication.facts]).flatMap(\.claimedReverts)
+    guard !named.isEmpty, let live: KeySpace = await previousKeys() else { return nil }
+    var found: [RevertedCommit] = []
+    for commit in named.uniqued(by: \.self).prefix(RevertedCommit.limit) {
+      // A message may name any commit, and a rollback must not fail for its record.
+      guard let facts: CommitFacts = try? await inputs.source.withoutFetching.facts(of: commit),
+        let edits = await inputs.changes(of: facts)?.edits(given: keys)
+      else { continue }
+      let statuses: [(key: String, parts: [(ValueEdit.Status, ValueEdit.Status)])] = edits.map {
+        (
+          $0.key.text,
+          Array(
+            zip(
+              $0.edit.statuses(in: live.part(at: $0.key)),
+              $0.edit.statuses(in: keys.part(at: $0.key))))
+        )
+      }
+      let undone: [String] = statuses.filter {
+        $0.parts.contains { $0 == .present && $1 == .undone }
+      }
+      .map(\.key)
+      guard !undone.isEmpty else { continue }
+      found.append(
+        RevertedCommit(
+          commit: commit, keys: KeyPatterns(undone),
+          isPartial: statuses.contains { $0.parts.contains { $1 == .present } }))
+    }
+    return found.isEmpty ? nil : found
+  }
+
+  /// Returns the latest revision whose commit is an ancestor of one that doesn't follow the live commit.
+  private func lastKeptState(by commit: CommitID) async -> (revision: Int64, commit: CommitID?) {
+    let source: any ConfigSource = inputs.source.withoutFetching
+    var kept: Int64 = store.actual.headRevision
+    for age in 0..<Self.searchedStates {
+      guard let state: SourceTimeline.State = try? await store.timeline.state(age: age) else {
+        break
+      }
+      // A commit that the source lacks is no ancestor.
+      if (try? await source.isAncestor(state.files.commit, of: commit)) == true {
+        return (state.revision, state.files.commit)
+      }
+      kept = state.revision - 1
+    }
+    return (kept, nil)
+  }
+}

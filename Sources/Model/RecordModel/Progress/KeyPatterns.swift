@@ -1,0 +1,103 @@
+import BinaryCoding
+
+/// A bounded list of keys. If there are too many, `*` replaces the segments in which they differ most.
+///
+/// It may match more keys than it was made from, but never fewer. A segment may also be a checksum, `#` and eight digits, which
+/// matches a name without showing it.
+package struct KeyPatterns: Hashable, Sendable {
+  private typealias Segment = ArraySlice<UInt8>
+
+  /// The number of entries above which segments are replaced.
+  package static let limit: Int = 32
+  private static let checksumMark: UInt8 = .init(ascii: "#")
+  private static let slash: UInt8 = .init(ascii: "/")
+  private static let star: Segment = [UInt8(ascii: "*")]
+
+  /// Sorted.
+  package let entries: [String]
+
+  package init(_ keys: some Sequence<String>) {
+    var rows = Set(
+      keys.map { Array($0.utf8).split(separator: Self.slash, omittingEmptySubsequences: false) })
+    while rows.count > Self.limit, let column: Int = Self.mostVariedColumn(of: rows) {
+      rows = Set(
+        rows.map { row in row.indices.map { $0 == column ? Self.star : row[$0] } })
+    }
+    entries = rows.map {
+      String(decoding: Array($0.joined(separator: [Self.slash])), as: UTF8.self)
+    }
+    .sorted()
+  }
+
+  /// Creates the list for a source's record, which must not name the keys of other sources.
+  package init(_ keys: [String], hidingOutside filter: KeyFilter) {
+    self.init(
+      keys.map { key in
+        guard !filter.contains(key: key.utf8) else { return key }
+        let hidden: [Segment] = Self.segments(of: key).map {
+          $0 == Self.star ? $0 : Self.checksum(of: $0)
+        }
+        return "/" + String(decoding: Array(hidden.joined(separator: [Self.slash])), as: UTF8.self)
+      })
+  }
+
+  package var isEmpty: Bool { entries.isEmpty }
+
+  /// Returns true if a key, a prefix or a pattern may have a key in common with an entry.
+  package func overlaps(_ other: String) -> Bool {
+    entries.contains { Self.overlap($0, other) }
+  }
+
+  package func overlaps(_ filter: KeyFilter) -> Bool {
+    filter.isAll ? !isEmpty : filter.entries.contains(where: overlaps)
+  }
+
+  /// Returns the part of the list that none of some filters is certain to match.
+  package func outside(_ filters: [KeyFilter]) -> KeyPatterns {
+    guard !filters.contains(where: \.isAll) else { return KeyPatterns([]) }
+    let prefixes: [[Segment]] = filters.flatMap(\.entries).map(Self.segments)
+    return KeyPatterns(
+      entries.filter { entry in
+        let key: [Segment] = Self.segments(of: entry)
+        return !prefixes.contains { prefix in
+          prefix.count < key.count
+            && zip(prefix, key).allSatisfy { $0 == Self.star || Self.isSame($0, $1) }
+        }
+      })
+  }
+
+  /// Returns true if two keys, prefixes or patterns may have a key in common.
+  package static func overlap(_ first: String, _ second: String) -> Bool {
+    zip(segments(of: first), segments(of: second))
+      .allSatisfy { $0 == star || $1 == star || isSame($0, $1) }
+  }
+
+  private static func segments(of key: String) -> [Segment] {
+    Array(key.utf8).split(separator: slash)
+  }
+
+  private static func isSame(_ first: Segment, _ second: Segment) -> Bool {
+    first == second || first.first == checksumMark && first == checksum(of: second)
+      || second.first == checksumMark && second == checksum(of: first)
+  }
+
+  private static func checksum(of segment: Segment) -> Segment {
+    [checksumMark] + String(UInt64(crc32c(segment)) | 1 << 32, radix: 16).utf8.dropFirst()
+  }
+
+  /// Returns the last of the most varied columns, since filters name leading segments.
+  private static func mostVariedColumn(of rows: Set<[Segment]>) -> Int? {
+    var columns: [Set<Segment>] = Array(repeating: [], count: rows.map(\.count).max() ?? 0)
+    for row in rows {
+      for (index, segment) in row.enumerated() { columns[index].insert(segment) }
+    }
+    return columns.indices.reversed().filter { columns[$0].count > 1 }
+      .max { columns[$0].count < columns[$1].count }
+  }
+}
+
+extension KeyPatterns: Codable {
+  package init(from decoder: any Decoder) throws { entries = try [String](from: decoder) }
+
+  package func encode(to encoder: any Encoder) throws { try entries.encode(to: encoder) }
+}

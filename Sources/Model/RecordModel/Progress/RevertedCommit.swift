@@ -1,0 +1,17 @@
+/// An earlier commit that a revision claims to revert, and of which it has undone at least one edit.
+package struct RevertedCommit: Hashable, Sendable, Codable {
+  /// The most commits in a record. Further ones count only through `CommitRecord.undoes`.
+  package static let limit: Int = 20
+
+  package let commit: CommitID
+  /// The keys in which an edit is undone.
+  package let keys: KeyPatterns
+  /// True if another edit of the commit is still live.
+  package let isPartial: Bool
+
+  package init(commit: CommitID, keys: KeyPatterns, isPartial: Bool) {
+    self.commit = commit
+    self.keys = keys
+    self.isPartial = isPartial
+  }
+}

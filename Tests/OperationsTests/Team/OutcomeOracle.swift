@@ -1,0 +1,127 @@
+import Foundation
+import RecordModel
+import Records
+import StoreModel
+import TestSupport
+import Testing
+
+/// Compares the outcome of each commit with what Git and the live values show. It reads no record.
+///
+/// Every edit of the model writes a value that occurs nowhere else, so a value stands for the edit that wrote it.
+final class OutcomeOracle {
+  private struct Change {
+    var added: Set<String> = []
+    var removed: Set<String> = []
+    var hasTypo: Bool = false
+  }
+
+  private let source: String
+  private let store: VersionedStore
+  private let publishes: (_ file: String) -> Bool
+  private var changes: [String: Change] = [:]
+  /// The values of each revision so far, including those that a restore has lost.
+  private var history: [Set<String>] = []
+  private var lastRead: Int64 = 0
+  /// The commits that a new or restored store need not know.
+  private var forgotten: Set<String> = []
+
+  init(
+    for source: String, in store: VersionedStore, publishing publishes: @escaping (String) -> Bool
+  ) {
+    self.source = source
+    self.store = store
+    self.publishes = publishes
+  }
+
+  /// Reads the values of the revisions since the last call.
+  func observe() {
+    for revision in stride(from: lastRead + 1, through: store.revision, by: 1) {
+      let text: String = store.values(at: revision).filter { !$0.key.hasPrefix("/other/") }.values
+        .joined(separator: " ")
+      history.append(Self.values(in: text))
+    }
+    lastRead = store.revision
+  }
+
+  /// Notes that the store starts again from its present revision, without the records of the commits so far.
+  func noteStart(in git: GitFixture) throws {
+    lastRead = store.revision
+    forgotten.formUnion(try git.run("rev-list", "main").split(separator: "\n").map(String.init))
+  }
+
+  /// - Parameter depth: the number of the latest commits to check.
+  func check(_ team: Team, depth: Int = 1_000) async throws {
+    observe()
+    let commits: [String] = try team.git.run("rev-list", "-n\(depth)", "main")
+      .split(separator: "\n").map(String.init)
+    let messages: String = try team.git.run("log", "--format=%B", "main")
+    let records = RecordReader(store)
+    let head: [UInt8]? = store.item(Array(ReservedKeys.head(of: source).utf8))?.value
+    let isSettled: Bool = head?.elementsEqual(commits[0].utf8) == true
+    for commit in commits {
+      let change: Change = try change(of: commit, in: team)
+      guard !change.added.isEmpty else { continue }
+      let outcome: SourceOutcome = try await records.outcome(
+        of: commit, in: source, searching: .after(0))
+      guard
+        let isLive: Bool = expectsLive(
+          change, isReverted: messages.contains("This reverts commit \(commit)"),
+          messages: messages, isSettled: isSettled && !forgotten.contains(commit),
+          isKnown: !forgotten.contains(commit))
+      else { continue }
+      if (outcome.liveRevision != nil) != isLive {
+        let log: String = try team.git.run("log", "--graph", "--format=%h %s", "-n20", "main")
+        try #require(
+          (outcome.liveRevision != nil) == isLive,
+          "\(source), \(commit): \(outcome), but \(change)\n\(log)")
+      }
+    }
+  }
+
+  /// Returns nil where the values alone don't decide.
+  private func expectsLive(
+    _ change: Change, isReverted: Bool, messages: String, isSettled: Bool, isKnown: Bool
+  ) -> Bool? {
+    guard let last: Int = history.lastIndex(where: change.added.isSubset) else {
+      // A commit may go live in parts, if some of its values were live before.
+      return change.added.allSatisfy { value in history.contains { $0.contains(value) } }
+        ? nil : false
+    }
+    let hasReturned: Bool = history[(last + 1)...].contains { !$0.isDisjoint(with: change.removed) }
+    guard hasReturned else { return isSettled && !change.hasTypo ? true : nil }
+    // A commit that only sets the earlier value has overwritten the change, and leaves nothing to roll back.
+    let isManual: Bool = messages.contains(Incident.manualFix)
+    return isReverted && !isManual && isKnown ? false : nil
+  }
+
+  private func change(of commit: String, in team: Team) throws -> Change {
+    if let known: Change = changes[commit] { return known }
+    var change = Change()
+    var isPublished: Bool = false
+    for line in try team.git.run(
+      "show", "--format=", "--first-parent", "-U0", commit, "--", team.directory + "config"
+    ).split(separator: "\n") {
+      if line.hasPrefix("diff --git ") {
+        let name: Substring = line.split(separator: "/").last ?? ""
+        isPublished = name.hasSuffix(".yaml") && publishes(String(name.dropLast(".yaml".count)))
+      } else if line.hasPrefix("+") {
+        if isPublished { change.added.formUnion(Self.values(in: String(line))) }
+        if line.contains("typo") { change.hasTypo = true }
+      } else if line.hasPrefix("-"), isPublished {
+        change.removed.formUnion(Self.values(in: String(line)))
+      }
+    }
+    let moved: Set<String> = change.added.intersection(change.removed)
+    change.added.subtract(moved)
+    change.removed.subtract(moved)
+    changes[commit] = change
+    return change
+  }
+
+  private static func values(in text: String) -> Set<String> {
+    Set(
+      text.components(separatedBy: "value").dropFirst().map { String($0.prefix(4)) }.filter {
+        Int($0) != nil
+      })
+  }
+}
