@@ -63,6 +63,7 @@ struct SourceOutcomeTests {
   @Test func theProgressRecordYieldsToTheCommitsOwn() async throws {
     try store.apply(1)
     var progress = SourceProgress()
+    progress.base = id(1)
     progress.waiting = [2, 3].map { .init(store.record($0).facts) }
     try store.put(progress, at: SourceProgress.key(of: "app"))
     #expect(try await outcome(2) == .waiting)
@@ -83,6 +84,14 @@ struct SourceOutcomeTests {
     let size: Int = try ReservedKeys.encode(kept).count
     #expect((SourceProgress.byteLimit - 3_000...SourceProgress.byteLimit).contains(size))
     #expect(kept.waiting.last == progress.waiting.last)
+  }
+
+  @Test func manyEnvironmentsKeepTheirNames() throws {
+    let prefixes: [String] = (1...11).map { "/r\($0)/" }
+    let filters: [KeyFilter] = try prefixes.map { try KeyFilter([$0]) }
+    let keys = KeyPatterns(
+      prefixes.flatMap { [$0 + "db/a", $0 + "db/b", $0 + "db/c"] }, hidingOutside: filters[0])
+    #expect(keys.outside(filters).isEmpty && !keys.outside(Array(filters[1...])).isEmpty)
   }
 
   @Test(arguments: [

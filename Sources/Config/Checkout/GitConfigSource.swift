@@ -226,8 +226,10 @@ public struct GitConfigSource: ConfigSource {
     return .trusted(Signer(key: "the merger's key", addresses: ["merger@configsync.invalid"]))
   }
 
-  public func sourceDirectories(changedBy commit: CommitID) async throws -> [String]? {
-    try repository.sourceDirectories(changedBy: commit)
+  public func sourceDirectories(changedBy commit: CommitID, since base: CommitID?) async throws
+    -> [String]?
+  {
+    try repository.sourceDirectories(changedBy: commit, since: base)
   }
 
   public func recentCommits(limit: Int) async throws -> [(commit: CommitID, nearest: CommitID)] {

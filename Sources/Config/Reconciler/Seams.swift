@@ -40,8 +40,9 @@ public protocol ConfigSource: Sendable {
   func resolve(_ revision: String) async throws -> CommitID
   /// Returns true if a merge commit has exactly the files that Git gives it without help.
   func isCleanMerge(_ facts: CommitFacts) async throws -> Bool
-  /// See `CommitReach.directories`. The default is nil.
-  func sourceDirectories(changedBy commit: CommitID) async throws -> [String]?
+  /// See `CommitReach.directories`. Without a base, the first parent counts. The default is nil.
+  func sourceDirectories(changedBy commit: CommitID, since base: CommitID?) async throws
+    -> [String]?
   /// For a source in a directory, returns the branch's latest commits, newest first. Each has the source's own last
   /// commit up to it. The default is none.
   func recentCommits(limit: Int) async throws -> [(commit: CommitID, nearest: CommitID)]
@@ -109,7 +110,9 @@ extension ConfigSource {
 
   public func closeFiles() {}
 
-  public func sourceDirectories(changedBy commit: CommitID) async throws -> [String]? { nil }
+  public func sourceDirectories(changedBy commit: CommitID, since base: CommitID?) async throws
+    -> [String]?
+  { nil }
 
   public func recentCommits(limit: Int) async throws -> [(commit: CommitID, nearest: CommitID)] {
     []

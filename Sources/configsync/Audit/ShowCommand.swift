@@ -46,7 +46,7 @@ struct ShowCommand: AsyncParsableCommand {
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   func run() async throws {
-    let (shown, found) = try await cluster.withReadingClient { [self] client in
+    let (shown, found, unrelatedSource) = try await cluster.withReadingClient { [self] client in
       try await read(from: client)
     }
     try form.show(shown) {
@@ -93,7 +93,9 @@ struct ShowCommand: AsyncParsableCommand {
       for change in shown.access { print("  \(printableLine(change.text))") }
     }
     let revision: Int64 = shown.change.revision
-    if found.isRestricted {
+    if let source: String = unrelatedSource {
+      printError("configsync: " + printableLine(elsewhere(than: source)))
+    } else if found.isRestricted {
       printError("configsync: showing only the keys that this user may read")
     }
     if !found.isComplete {
@@ -104,7 +106,17 @@ struct ShowCommand: AsyncParsableCommand {
     if shown.change.commit != nil { noteOrigin(of: found.changes.flatMap { [$0.old, $0.new] }) }
   }
 
-  private func read(from client: ConfigClient) async throws -> (Shown, RevisionChanges) {
+  /// Says that a commit is another source's.
+  private func elsewhere(than source: String) -> String {
+    let others: [String] = cluster.connection.otherContexts
+    return "the commit doesn't concern source \(source)"
+      + (others.isEmpty
+        ? ""
+        : ". For the group's other clusters, pass --context " + others.joined(separator: " or "))
+  }
+
+  /// - Returns: as its last part, the revision's source if the commit doesn't concern it.
+  private func read(from client: ConfigClient) async throws -> (Shown, RevisionChanges, String?) {
     let records: RecordReader = client.records()
     if let source { try await client.checkSource(source, or: "see 'configsync source list'") }
     let revision: Int64 = try await revision(in: client)
@@ -141,7 +153,7 @@ struct ShowCommand: AsyncParsableCommand {
       isComplete: found.isComplete && !found.isRestricted,
       findings: try await findings(of: entry, in: records),
       decisions: try await records.rolloutEvents(of: entry))
-    return (shown, found)
+    return (shown, found, entry?.isUnrelated == true ? entry?.source : nil)
   }
 
   private func findings(of entry: AuditEntry?, in records: RecordReader) async throws
@@ -194,6 +206,12 @@ struct ShowCommand: AsyncParsableCommand {
   {
     let statuses: [SourceStatus] = try await records.plainStatuses().filter {
       $0.name == source ?? $0.name
+    }
+    let waiting: [SourceStatus] = statuses.filter { $0.progress.waiting(commit) != nil }
+    if let first: SourceStatus = waiting.first,
+      waiting.allSatisfy({ $0.progress.waiting(commit)?.isUnrelated == true })
+    {
+      return elsewhere(than: first.name)
     }
     let positions: [BranchPosition?] = statuses.map {
       BranchPosition(of: commit, for: $0, in: clone)

@@ -135,6 +135,7 @@ struct WaitCommand: AsyncParsableCommand {
   /// - Returns: false if the time is up.
   private func wait(_ client: ConfigClient, _ progress: Progress) async throws -> Bool {
     let session: ClusterSession = cluster.session(of: client)
+    var answered: CommitWait?
     if !isTime {
       var group: ClusterGroup = cluster.group(around: session)
       // A cluster that hangs must not use up the time of those that respond.
@@ -151,9 +152,15 @@ struct WaitCommand: AsyncParsableCommand {
       for remark in result.remarks { progress.messages.note(.remark(remark)) }
       progress.otherSources.withLock { $0 = result.otherSources }
       progress.rollout.withLock { $0 = Adoption(of: reached) }
+      if consumers != nil { answered = wait }
     }
     try await progress.messages.watching(session) {
-      while try await !look(client, progress) { try await Task.sleep(for: SidecarLimits.lookPause) }
+      while true {
+        let isOver: Bool = try await look(client, progress)
+        // A consumer that has taken a rollback has a later revision too, so the commit must still be live afterward.
+        if try await answered?.isStillLive() != false, isOver { return }
+        try await Task.sleep(for: SidecarLimits.lookPause)
+      }
     }
     return true
   }
@@ -278,7 +285,10 @@ struct WaitCommand: AsyncParsableCommand {
 
   private func show(_ rollout: Adoption, _ progress: Progress) {
     let (commit, named) = progress.names.withLock { $0 }
-    let start: String = commit.map { "commit \($0.short): " } ?? ""
+    // The revision may be that of another commit, which carries this one or has its values already.
+    let name: String? =
+      mayBeCommit && Int64(revision) == nil ? String(revision.prefix(9)) : commit?.short
+    let start: String = name.map { "commit \($0): " } ?? ""
     if let sources: String = progress.otherSources.withLock({ $0 }) {
       return print(printableLine("commit \(revision.prefix(9)) is live in \(sources)"))
     }

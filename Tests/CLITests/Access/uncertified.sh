@@ -68,7 +68,7 @@ for endpoint in "$CONFIGSYNC_ENDPOINTS" "$relay"; do
     get /app/size --print-value-only
   has /app/size 1 --endpoints "$endpoint" --user root:secret
   says 1 'authentication failed' bare "$program" get /app/size --endpoints "$endpoint" --user root:secret
-  says 1 "run 'configsync login'" bare "$program" get /app/size --endpoints "$endpoint"
+  says 1 "run 'configsync login --endpoints https://" bare "$program" get /app/size --endpoints "$endpoint"
   says 1 'is locked out' bare "$program" get /app/size --endpoints "$endpoint" --token-file "$work/locked.token"
   says 1 '' bare CONFIGSYNC_TOKEN="$(<"$work/admitted.token")" "$program" exec --once --endpoints "$endpoint" --prefix /app/ -- printenv CONFIGSYNC_TOKEN
 done

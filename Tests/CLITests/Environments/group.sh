@@ -25,7 +25,7 @@ configsync context use production >/dev/null
 # An edit waits for the cluster that publishes its key, whichever is current.
 says 0 'staging in context staging' configsync set staging/api/own 2 --push --wait
 has /staging/api/own 2 --context staging
-says 0 'waited for sources production in context production, staging in context staging' configsync wait HEAD
+says 0 'is live in source staging in context staging' configsync wait HEAD
 says 0 'not waited for: /staging/api/own' configsync wait HEAD --context production
 says 1 '/staging/api/own: 1 → 2' configsync diff --live /production/ /staging/
 says 1 '' grep staging/api/own <(configsync log)
@@ -46,6 +46,6 @@ says 0 'applied as revision' configsync rollback "$rejected" --push --wait --sou
 # Without staging's cluster, only its own keys are unconfirmed.
 stop staging
 says 0 'context staging is unreachable' configsync set production/api/own 2 --push --wait
-says 2 'no reachable cluster publishes /staging/api/shared' configsync set production/api/shared 2 --shared --push --wait
-says 0 'not confirmed: /staging/api/shared' configsync rollback HEAD --push --wait
+says 2 'no reachable source publishes /staging/api/shared' configsync set production/api/shared 2 --shared --push --wait
+says 2 'no reachable source publishes /staging/api/shared' configsync rollback HEAD --push --wait
 has /production/api/shared 1

@@ -22,17 +22,21 @@ serve_plain
 follow staging
 
 # A cluster with only staging confirms nothing about production.
-says 0 'the store has revision' configsync wait HEAD
+says 2 'no reachable source publishes /production/db/host' configsync wait HEAD
+says 0 'the store has revision' configsync wait HEAD --source staging
 says 2 'publishes keys under /production/' configsync wait HEAD --consumers /production/
 says 2 "this cluster doesn't publish /production/db/host" configsync set /production/db/host db.new --push --wait
-says 0 'the store has revision' configsync wait HEAD
+says 2 'only a clone with its parent' env -C / "$program" wait "$(git rev-parse origin/main)"
 says 2 "doesn't publish: /production/db/host" configsync rollback HEAD --push --wait
-says 0 "this cluster doesn't publish /production/db/pool" configsync set /staging/db/pool 6 --shared --push --wait
+says 2 "no reachable source publishes /production/db/pool" configsync set /staging/db/pool 8 --shared --push --wait
+says 0 "not confirmed: /production/db/pool" configsync set /staging/db/pool 6 --shared --push --wait --source staging
 has /staging/db/pool 6
 
-# A source that is only applied manually counts, unless a flag leaves it out.
+# A source that is only applied manually counts if the commit concerns it, unless a flag leaves it out.
 says 0 '' configsync apply --source production --only /production/
 says 0 'live: applied as revision' configsync set /staging/db/host db.next --push --wait
+says 0 'waited for source staging' configsync wait HEAD
+git commit -q --allow-empty -m 'Change no key' && git push -q
 background waiter "$program" wait HEAD
 logs waiter 'source production follows the same repository'
 says 0 'the store has revision' configsync wait HEAD --source staging
@@ -42,8 +46,8 @@ follow production
 ends waiter 0
 
 # Other commands use the source whose keys the commit changed, or name the candidates.
-says 0 /staging/db/host configsync show HEAD
-says 0 '"staging"' configsync rollback HEAD --dry-run -o json
+says 0 /staging/db/host configsync show HEAD~
+says 0 '"staging"' configsync rollback HEAD~ --dry-run -o json
 says 2 'production, staging' configsync sync
 
 # A change of a shared layer, and its rollback, are live in both sources when the command returns.

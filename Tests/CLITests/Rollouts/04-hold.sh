@@ -38,4 +38,5 @@ eventually phase_is failed
 AUTHOR=Grace propose v4 production/web
 revert "$bad"
 goes_live
+eventually has /production/web/version v4
 says 0 Grace configsync blame /production/web/version

@@ -13,6 +13,8 @@ import Testing
     case overwritten
     case skipped
     case revertedBeforeLive
+    /// A merged branch changes a default, and then overrides it in each environment's file.
+    case overriddenOnItsBranch
     /// The question is about the revert.
     case revertOfWaitingCommit
     case revertOfSkippedCommit
@@ -33,7 +35,7 @@ import Testing
       case .overwritten, .revertOfWaitingCommit, .revertOfSkippedCommit, .rolledBackAndRestored,
         .partlyRolledBackElsewhere, .falselyClaimedRevert, .changesNoKey:
         0
-      case .skipped, .revertedBeforeLive, .rolledBack, .partlyRolledBack: 1
+      case .skipped, .revertedBeforeLive, .overriddenOnItsBranch, .rolledBack, .partlyRolledBack: 1
       case .suspended: nil
       }
     }
@@ -57,6 +59,17 @@ import Testing
     #expect([deployment.production, deployment.staging].map(\.store.revision) == revisions)
   }
 
+  @Test func aRollbackEndsTheWaitForConsumers() async throws {
+    let deployment = try await Deployment(.oneSource)
+    let commit: CommitID = try await deployment.ship(["production/db"], "new")
+    let wait = CommitWait(
+      for: commit.text, in: deployment.group(), clone: nil, until: .now,
+      progress: WaitProgress { _ in })
+    #expect(try await exitCode(of: wait.isStillLive) == 0)
+    #expect(try await deployment.rollBack(RollbackRequest(.undoLatest)).isLive)
+    #expect(try await exitCode(of: wait.isStillLive) == 1)
+  }
+
   @Test(arguments: [Deployment.Layout.twoSources, .twoClusters])
   func anotherEnvironmentsSuspensionHoldsOnlyItsOwnCommits(layout: Deployment.Layout) async throws {
     let deployment = try await Deployment(layout)
@@ -66,6 +79,23 @@ import Testing
     #expect(try await deployment.wait(for: staging))
     #expect(try await !deployment.wait(for: staging, source: "production"))
     #expect(try await !deployment.wait(for: both))
+  }
+
+  @Test(arguments: [Deployment.Layout.oneSource, .twoSources, .twoClusters])
+  func theMergeOfAPullStandsForTheLocalCommit(layout: Deployment.Layout) async throws {
+    let deployment = try await Deployment(layout)
+    let git: GitFixture = deployment.git
+    try await deployment.ship(["staging/db"], "colleague")
+    try await suspendProduction(of: deployment)
+    try git.run("reset", "-q", "--hard", "HEAD~")
+    try git.commit(["production/own.yaml": "a: new\n"], "Local")
+    try git.run("pull", "-q", "--no-rebase", "--no-edit")
+    try git.run("push", "-q")
+    try await deployment.poll()
+    #expect(try await !deployment.wait(for: deployment.remoteTip()))
+    try await suspendProduction(of: deployment, false)
+    try await deployment.poll()
+    #expect(try await deployment.wait(for: deployment.remoteTip()))
   }
 
   @Test func aSourceThatHasNotPolledCountsOnlyIfItsKeysChange() async throws {
@@ -121,6 +151,13 @@ import Testing
       for commit in commits { codes.append(try await wait(for: commit)) }
     }
     #expect(codes == [0, nil, nil, 2] + [0, 0, 0, 2])
+
+    try git.run("switch", "-qc", "topic")
+    let merged: [CommitID] = try [commit("one"), commit("code")]
+    try git.run("switch", "-q", "main")
+    try git.run("merge", "-q", "--no-ff", "--no-edit", "topic")
+    for name in ["one", "two"] { try await apply(name) }
+    for commit in merged { #expect(try await wait(for: commit) == 0) }
   }
 
   private func exitCode(of wait: () async throws -> Bool) async throws -> Int? {
@@ -137,6 +174,18 @@ import Testing
       isSuspended, of: deployment.sourceName(of: "production"), by: "ola", reason: "incident")
   }
 
+  private func mergeOverriddenDefault(in deployment: Deployment) throws -> CommitID {
+    let git: GitFixture = deployment.git
+    try git.run("switch", "-qc", "topic")
+    try git.commit(["base/api.yaml": "a: new\nb: old\nc: old\nd: old\ne: old\n"], "Default")
+    let commit: CommitID = try GitRepository(git.path).resolve()
+    try git.commit(["production/api.yaml": "a: own\n", "staging/api.yaml": "a: own\n"], "Override")
+    try git.run("switch", "-q", "main")
+    try git.run("merge", "-q", "--no-ff", "--no-edit", "topic")
+    try git.run("push", "-q")
+    return commit
+  }
+
   /// - Returns: the commit that the question is about.
   private func play(_ story: Story, in deployment: Deployment) async throws -> CommitID {
     @discardableResult
@@ -150,6 +199,7 @@ import Testing
     if [.revertOfWaitingCommit, .suspended].contains(story) {
       try await suspendProduction(of: deployment)
     }
+    if story == .overriddenOnItsBranch { return try mergeOverriddenDefault(in: deployment) }
     let isPartial: Bool = [.partlyRolledBack, .partlyRolledBackElsewhere].contains(story)
     let commit: CommitID = try deployment.push(
       story == .changesNoKey ? [] : ["production/db"] + (isPartial ? ["staging/db"] : []), "new")
@@ -167,7 +217,7 @@ import Testing
     case .partlyRolledBack, .partlyRolledBackElsewhere: try revert(keeping: "production")
     case .falselyClaimedRevert:
       try deployment.push(["production/db"], "third\n# This reverts commit \(commit).")
-    case .suspended, .changesNoKey: break
+    case .suspended, .changesNoKey, .overriddenOnItsBranch: break
     }
     return commit
   }

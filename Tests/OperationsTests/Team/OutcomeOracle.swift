@@ -98,9 +98,15 @@ final class OutcomeOracle {
     if let known: Change = changes[commit] { return known }
     var change = Change()
     var isPublished: Bool = false
-    for line in try team.git.run(
-      "show", "--format=", "--first-parent", "-U0", commit, "--", team.directory + "config"
-    ).split(separator: "\n") {
+    let fields: [Substring] = try team.git.run("log", "-1", "--format=%P%n%s", commit).split(
+      separator: "\n")
+    guard fields.count == 2 else { return change }
+    let parents: [Substring] = fields[0].split(separator: " ")
+    // After `git pull`, the branch was at the second parent.
+    let base = String(parents[fields[1].hasPrefix("Merge branch 'main'") ? 1 : 0])
+    for line in try team.git.run("diff", "-U0", base, commit, "--", team.directory + "config")
+      .split(separator: "\n")
+    {
       if line.hasPrefix("diff --git ") {
         let name: Substring = line.split(separator: "/").last ?? ""
         isPublished = name.hasSuffix(".yaml") && publishes(String(name.dropLast(".yaml".count)))

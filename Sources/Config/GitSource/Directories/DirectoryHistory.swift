@@ -54,6 +54,7 @@ package final class DirectoryHistory: Sendable {
   }
 
   /// Returns `latest` and its first parents, newest first and at most `limit`, each with the result of `nearest`.
+  /// A merged commit that changes only other directories follows its merge, and has that one's result.
   package func recentCommits(from latest: CommitID, limit: Int) throws(GitError) -> [(
     commit: CommitID, nearest: CommitID
   )] {
@@ -61,14 +62,21 @@ package final class DirectoryHistory: Sendable {
     let cut: Set<CommitID> = try repository.shallowCommits()
     var found: [(commit: CommitID, nearest: CommitID)] = []
     var next: CommitID? = latest
+    var own: CommitID?
     while let current: CommitID = next, found.count < limit {
+      let nearest: CommitID = if let own { own } else { try nearest(to: current) }
       // Consecutive skipped commits have the same answer.
-      if let last = found.last, last.commit != last.nearest {
-        found.append((current, last.nearest))
-      } else {
-        found.append((current, try nearest(to: current)))
+      own = nearest == current ? nil : nearest
+      found.append((current, nearest))
+      let parents: [CommitID] = cut.contains(current) ? [] : try parents(of: current)
+      next = parents.first
+      guard parents.count > 1 else { continue }
+      // A shallow clone may end within the merged branch.
+      let merged: [CommitID] =
+        (try? repository.commits(reachableFrom: current, butNotFrom: next)) ?? []
+      for commit in merged.reversed().prefix(limit - found.count) where commit != current {
+        if case .foreign = try relevance(of: commit, cut: cut) { found.append((commit, nearest)) }
       }
-      next = cut.contains(current) ? nil : try parents(of: current).first
     }
     recent.withLock { [found] in $0 = found }
     return found

@@ -6,10 +6,13 @@ extension GitRepository {
 
   /// Returns the directories with a configsync.yaml that a commit changes, sorted. The root is an empty string.
   ///
-  /// - Returns: nil if the commit changes too many directories.
+  /// - Parameter base: the commit to compare with; nil for the first parent.
+  /// - Returns: nil if the commit is empty, or changes too many directories.
   /// - Complexity: O(*n*) in the entries of the changed directories.
-  package func sourceDirectories(changedBy commit: CommitID) throws(GitError) -> [String]? {
-    try settingsFiles(inDirectoriesChangedBy: commit)?
+  package func sourceDirectories(changedBy commit: CommitID, since base: CommitID?) throws(GitError)
+    -> [String]?
+  {
+    try settingsFiles(inDirectoriesChangedBy: commit, since: base)?
       .filter { $0.directory == directory.path ?? "" || declaresSource($0.file) }.map(\.directory)
       .sorted()
   }
@@ -22,14 +25,16 @@ extension GitRepository {
       .contains(/apiVersion["']?\s*:\s*["']?configsync\//)
   }
 
-  private func settingsFiles(inDirectoriesChangedBy commit: CommitID) throws(GitError) -> [(
-    directory: String, file: String
-  )]? {
+  private func settingsFiles(inDirectoriesChangedBy commit: CommitID, since base: CommitID?)
+    throws(GitError) -> [(
+      directory: String, file: String
+    )]?
+  {
     let isCut: Bool = try shallowCommits().contains(commit)
     return try withRepository { pointer throws(GitError) -> [(directory: String, file: String)]? in
       var before: String?
       if !isCut, let parent: CommitID = try GitRepository.parents(of: commit, in: pointer).first {
-        before = try GitRepository.rootTree(of: parent, in: pointer)
+        before = try GitRepository.rootTree(of: base ?? parent, in: pointer)
       }
       let root: String = try GitRepository.rootTree(of: commit, in: pointer)
       // An empty commit belongs to every source.

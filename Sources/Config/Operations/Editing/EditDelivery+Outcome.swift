@@ -72,7 +72,7 @@ extension EditDelivery {
       return try await follow(commit, of: plan, until: deadline)
     }
     delivery.tell("waiting for the merge of \(url)")
-    let search = MergeSearch(for: plan.edit, after: plan.parent, in: repository, cache: cache)
+    let search = try MergeSearch(for: commit, in: repository, cache: cache)
     guard let merge: CommitID = try await search.merge(into: remote, until: deadline) else {
       return DeliveryOutcome(summary, failure: .unknown)
     }

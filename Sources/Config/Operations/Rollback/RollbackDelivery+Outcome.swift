@@ -81,14 +81,16 @@ extension RollbackDelivery {
       waits || decision.isStaged && !isProposed
     else { return (nil, nil) }
     let changesKeys: Bool = !decision.preview.changesNothing || !decision.sharedKeys.isEmpty
-    let deadline: ContinuousClock.Instant = .now + (waits && changesKeys ? delivery.timeout : .zero)
+    let isPatient: Bool = delivery.waiting == .untilLive || waits && changesKeys
+    let deadline: ContinuousClock.Instant = .now + (isPatient ? delivery.timeout : .zero)
     do {
-      if let url: String = handover.pullRequest {
+      if let url: String = handover.pullRequest, let remote {
         delivery.tell("waiting for the merge of \(url)")
-        guard let merge: CommitID = try await merge(of: decision, in: own, until: deadline) else {
+        let search = try MergeSearch(for: commit, in: repository, cache: CompileCache())
+        guard let merge: CommitID = try await search.merge(into: remote, until: deadline) else {
           return (nil, .unknown)
         }
-        commit = merge
+        commit = try DirectoryHistory(of: repository).nearest(to: merge)
       }
       var wait: CommitWait = delivery.wait(for: commit, in: [own], of: repository, until: deadline)
       wait.halts = [.stopped]
@@ -97,24 +99,6 @@ extension RollbackDelivery {
     } catch {
       if waits { delivery.tell("can't follow the rollback: \(error)") }
       return (nil, .unknown)
-    }
-  }
-
-  /// Returns the commit that a pull request's merge gives the rollback; nil if the time is up.
-  private func merge(
-    of decision: Decision, in own: ReachedSource, until deadline: ContinuousClock.Instant
-  ) async throws -> CommitID? {
-    try await own.cluster.follow { session in
-      while true {
-        do {
-          let found = try await decision.recordedCommit(in: own.status, records: session.records)
-          if let found { return found }
-        } catch  where session.isTransient(error) {
-          try Task.checkCancellation()
-        }
-        if .now >= deadline { return nil }
-        try await Task.sleep(for: CommitWait.pollInterval)
-      }
     }
   }
 

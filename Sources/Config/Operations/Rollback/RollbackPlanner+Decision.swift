@@ -1,7 +1,7 @@
 import Compiler
 package import GitSource
 package import RecordModel
-package import Records
+import Records
 
 extension RollbackPlanner {
   /// A rollback for the branch, to be pushed or proposed.
@@ -35,7 +35,6 @@ extension RollbackPlanner {
     var change: LiveFiles.Rollback?
     /// The revision whose values `--to` asks for.
     var restoredRevision: Int64?
-    var undoes: [SourceTimeline.State] = []
 
     var ownKeys: [ConfigPath] { ownChanges.map { ConfigPath(key: $0.key) } }
 
@@ -59,21 +58,5 @@ extension RollbackPlanner.Decision {
     // A revert that went first has a second revision, in which the commits before it go live.
     let base: String = facts.claimedBase?.text ?? ""
     return Array((repository.directory.prefix + target.text + base + facts.subject).utf8)
-  }
-
-  /// Returns the commit under which a source knows the rollback, since a squash or rebase gives it another ID.
-  ///
-  /// - Parameter status: the source as it was before the rollback.
-  /// - Returns: nil until the source has a record of it.
-  package func recordedCommit(in status: SourceStatus, records: RecordReader) async throws
-    -> CommitID?
-  {
-    if try await records.outcome(of: commit.text, in: status.name) != .unseen { return commit }
-    guard !undoes.isEmpty, let start: Int64 = status.head?.revision else { return nil }
-    let found: SourceTimeline.State? = try await TimelineReader(of: status.name, in: records).first
-    { state in
-      state.revision <= start || state.origin == .commit && undoes.allSatisfy(state.undoes)
-    }
-    return found.flatMap { $0.revision > start ? $0.commit : nil }
   }
 }

@@ -58,7 +58,6 @@ extension RollbackPlanner {
         LiveHistory(assuming: live)
       }
     let alone = try await review.rollback(in: commit, on: live.committed, history: past)
-    decision.undoes = alone?.undoing.states ?? []
     if alone?.undoing.undoesRollback == true, decision.isNew {
       decision.preview.warnings.append(RollbackPreview.returningValues)
     }

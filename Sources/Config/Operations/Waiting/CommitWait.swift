@@ -35,8 +35,8 @@ package struct CommitWait: Sendable {
   let commit: String
   let group: ClusterGroup
   let clone: GitRepository?
-  let deadline: ContinuousClock.Instant
-  let progress: WaitProgress
+  private var deadline: ContinuousClock.Instant
+  private(set) var progress: WaitProgress
   /// These limit the question to one source, and to some keys, of the current cluster.
   package var source: String?
   package var prefix: Prefix?
@@ -97,6 +97,19 @@ package struct CommitWait: Sendable {
       for gap in last.gaps { progress.note(.remark("warning: " + gap.warning)) }
       return last
     }
+  }
+
+  /// Reads the records once more, after the wait has succeeded.
+  ///
+  /// - Returns: false if the cluster doesn't respond.
+  /// - Throws: `OperationError` if the commit was rolled back or removed since.
+  package func isStillLive() async throws -> Bool {
+    var again: CommitWait = self
+    again.deadline = .now
+    again.progress = WaitProgress { _ in }
+    let result: WaitResult = try await again.run()
+    if case .blocked = result.ending { _ = try result.confirmedRevision(of: commit) }
+    return result.isComplete
   }
 
   /// Returns the sources that a commit concerns and that lack it, once any source of a cluster has seen it.
@@ -230,15 +243,15 @@ package struct CommitWait: Sendable {
     guard !reports.isEmpty else {
       return start
         + "it has no source\(source.map { " '\($0)'" } ?? "") yet; see 'configsync source list'"
+        + (source == nil || group.others.isEmpty
+          ? "" : ". For another cluster's source, add its --context")
     }
-    let obstacles: [String] = reports.compactMap { $0.obstacles.map($0.source.addressing) }
     // Before the quiet period has ended, nobody reads the advice, for which Git may have to run.
     let clone: GitRepository? = progress.isQuiet && .now + .seconds(1) < deadline ? nil : clone
     return start
-      + (obstacles.isEmpty
-      ? reports.map {
-        $0.source.addressing($0.advice(about: commit, clone: clone, since: startTime))
-      }
-      : obstacles).joined(separator: "; ")
+      + reports.map {
+        $0.source.addressing(
+          $0.obstacles ?? $0.advice(about: commit, clone: clone, since: startTime))
+      }.joined(separator: "; ")
   }
 }

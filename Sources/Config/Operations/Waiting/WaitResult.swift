@@ -81,7 +81,7 @@ package struct WaitResult: Sendable {
       return "no reachable source publishes " + names.list(scope.unconfirmedKeys)
     }
     if !scope.unconfirmedDirectories.isEmpty {
-      return "no reachable source follows the changed directory "
+      return "no source that was asked follows the changed directory "
         + shortList(of: scope.unconfirmedDirectories.map { $0.isEmpty ? "." : oneLine($0) })
     }
     return scope.isInDoubt
@@ -112,13 +112,17 @@ package struct WaitResult: Sendable {
       report.isUnrelated && !report.isOutside && report.outcome.liveRevision == nil
         && report.status.progress.waiting.contains { !$0.isUnrelated }
     }.map(\.source)
+    let isSuperseded: Bool = scope.covered.contains {
+      $0.status.head?.revision ?? 0 > $0.outcome.liveRevision ?? .max
+    }
     return [
+      isSuperseded ? "the store has later commits than \(names.commit.prefix(9))" : nil,
       isPlain ? nil : "waited for " + scope.covered.map(\.source).names,
       scope.unconfirmedKeys.isEmpty
         ? nil
         : "warning: the commit also changes keys that were not waited for: "
           + names.list(scope.unconfirmedKeys),
-      scope.isInDoubt ? doubt.map { "warning: " + $0 } : nil,
+      scope.unconfirmedKeys.isEmpty ? doubt.map { "warning: " + $0 } : nil,
       lagging.isEmpty
         ? nil : "warning: the changes of other commits are not live yet in " + lagging.names,
     ].compactMap(\.self)

@@ -33,21 +33,25 @@ struct WaitScope: Sendable {
     asked = prefix.map { Self.sources(under: $0, among: candidates) } ?? candidates
     guard !witnesses.isEmpty else { return }
     let changes = RecordedChanges(by: witnesses)
-    covered = asked.filter { $0.hasSeenCommit ? !$0.isUnrelated : changes.mayConcern($0) }
-    let publishers: [SourceReport] = asked.filter { !$0.isOutside }
-    for (directory, keys) in changes.keys.sorted(by: { $0.key < $1.key }) {
-      let rest: KeyPatterns = keys.outside(
-        publishers.filter { $0.origin.directory ?? directory == directory }.map(\.status.scope.only)
-      )
-      if !rest.isEmpty { unconfirmedKeys.append((directory, rest)) }
+    covered = asked.filter { report in
+      guard report.hasSeenCommit else { return changes.mayConcern(report) }
+      // Only a source that was up to date can tell which side of a merge is new.
+      return !report.isUnrelated || changes.isKnownToConcern(report)
+    }
+    for (directory, lists) in changes.keys.sorted(by: { $0.key < $1.key }) {
+      let filters: [KeyFilter] = asked.filter { $0.origin.directory ?? directory == directory }
+        .map(\.status.scope.only)
+      if let rest: KeyPatterns = lists.map({ $0.outside(filters) }).first(where: { !$0.isEmpty }) {
+        unconfirmedKeys.append((directory, rest))
+      }
     }
     unconfirmedDirectories = changes.innermostDirectories.filter { directory in
-      !publishers.contains { $0.origin.directory ?? directory == directory }
+      !asked.contains { $0.origin.directory ?? directory == directory }
     }
     isInDoubt = covered.isEmpty && changes.lacksKeys
     // A commit that changes none of their keys is live once the sources have reached it.
     guard covered.isEmpty || changes.changesNoKey else { return }
-    let changed: [SourceReport] = publishers.filter(changes.mayChangeFiles)
+    let changed: [SourceReport] = asked.filter { !$0.isOutside && changes.mayChangeFiles(of: $0) }
     covered = changed.isEmpty ? asked : changed
   }
 
@@ -68,26 +72,29 @@ struct WaitScope: Sendable {
 
 /// The changes of a commit, according to the sources that have seen it.
 private struct RecordedChanges {
-  /// The changed keys, by source directory. A directory is missing if none of its sources has recorded them.
-  private(set) var keys: [String: KeyPatterns] = [:]
+  /// Each record of the changed keys, by source directory. A directory is missing if none of its sources has one.
+  private(set) var keys: [String: [KeyPatterns]] = [:]
   /// The directories of the sources that have the commit in their own history.
   private var seenDirectories: Set<String> = []
   /// Nil if no source has recorded them.
   private let directories: [String]?
 
   init(by witnesses: [SourceReport]) {
-    directories = witnesses.lazy.compactMap(\.reach?.directories).first
+    let lists: [[String]] = witnesses.compactMap(\.reach?.directories)
+    directories = lists.isEmpty ? nil : Set(lists.joined()).sorted()
     for witness in witnesses where !witness.isOutside {
       guard let directory: String = witness.origin.directory else { continue }
       seenDirectories.insert(directory)
-      keys[directory] = keys[directory] ?? witness.reach?.keys
+      if let changed: KeyPatterns = witness.reach?.keys {
+        keys[directory, default: []].append(changed)
+      }
     }
   }
 
   var lacksKeys: Bool { seenDirectories.contains { keys[$0] == nil } }
 
   var changesNoKey: Bool {
-    !keys.isEmpty && !lacksKeys && keys.values.allSatisfy(\.isEmpty)
+    !keys.isEmpty && !lacksKeys && keys.values.joined().allSatisfy(\.isEmpty)
   }
 
   /// A directory also changes with each one inside it, which says nothing about its own keys.
@@ -105,9 +112,16 @@ private struct RecordedChanges {
 
   /// Decides for a source that has not seen the commit. In doubt, the commit concerns it.
   func mayConcern(_ report: SourceReport) -> Bool {
-    guard let changed: KeyPatterns = report.origin.directory.flatMap({ keys[$0] }) else {
-      return mayChangeFiles(of: report)
-    }
-    return changed.overlaps(report.status.scope.only)
+    changesKeys(of: report) ?? mayChangeFiles(of: report)
+  }
+
+  func isKnownToConcern(_ report: SourceReport) -> Bool {
+    guard report.isOutside else { return changesKeys(of: report) == true }
+    return directories?.contains { $0 == report.origin.directory } == true
+  }
+
+  /// Returns nil if no source of the directory has recorded the keys.
+  private func changesKeys(of report: SourceReport) -> Bool? {
+    report.origin.directory.flatMap { keys[$0] }?.contains { $0.overlaps(report.status.scope.only) }
   }
 }

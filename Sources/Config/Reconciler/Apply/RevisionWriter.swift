@@ -156,7 +156,7 @@ struct RevisionWriter {
     try await provenance(of: plan, publishing: desired, in: publication, application).write(
       to: &record)
     record.undoes = await revisions(undoneBy: desired, claimedBy: publication.claim)
-    let base: CommitID? = await addOutcomes(of: publication, publishing: desired, to: &record)
+    let base: CommitID? = await addOutcomes(of: publication, to: &record)
     let changed = Set((plan.puts.map(\.path) + plan.deletes).map(\.text))
     let included: [IncludedCommit] = await CarriedCommits(
       inputs: inputs, keys: desired, changed: changed, credits: record.credits ?? [],
@@ -164,6 +164,7 @@ struct RevisionWriter {
     )
     .list(in: publication, after: base)
     record.includes = included.isEmpty ? nil : included
+    record.reverts = await revertedCommits(of: publication, carrying: included, publishing: desired)
   }
 
   /// Returns true if a consumer rejects the staged keys that a commit is about to replace.

@@ -1,17 +1,22 @@
 import Compiler
 import RecordModel
 
-/// The changes that a commit makes to the keys of its first parent.
+/// The changes that a commit makes to the keys of a parent.
 struct CommitChanges {
   private let old: Compilation?
   private let new: Compilation
   /// True if the commit edits a file that has an error, so that it may change keys that are unknown.
   private let editsBrokenFile: Bool
 
-  init(of facts: CommitFacts, in source: any ConfigSource, cache: CompileCache) async throws {
+  /// - Parameter base: nil for the first parent.
+  init(
+    of facts: CommitFacts, since base: CommitID?, in source: any ConfigSource, cache: CompileCache
+  )
+    async throws
+  {
     let history = FileHistory(of: source, cache: cache)
     var before: SourceTree?
-    if let parent: CommitID = facts.parents.first {
+    if let parent: CommitID = base ?? facts.parents.first {
       before = try await source.withoutFetching.tree(of: parent)
     }
     let after: SourceTree = try await source.tree(of: facts.commit)
@@ -52,21 +57,38 @@ struct CommitChanges {
 
 extension RunInputs {
   /// Returns the changes of the source's own keys; nil if they can't be read. Readers then say "unknown".
-  func changes(of facts: CommitFacts) async -> CommitChanges? {
-    try? await CommitChanges(of: facts, in: source, cache: cache)
+  ///
+  /// - Parameter head: the live commit before this one; nil to compare with the first parent.
+  func changes(of facts: CommitFacts, after head: CommitID?) async -> CommitChanges? {
+    try? await CommitChanges(
+      of: facts, since: pulledParent(of: facts, after: head), in: source, cache: cache)
   }
 
   /// Returns as much of a commit's reach as can be read.
   ///
   /// - Parameter hasOwnRevision: true if the commit's record lists the keys that it changes in this source.
-  func reach(of facts: CommitFacts, hasOwnRevision: Bool = false) async -> CommitReach? {
+  func reach(of facts: CommitFacts, after head: CommitID?, hasOwnRevision: Bool = false) async
+    -> CommitReach?
+  {
+    let base: CommitID? = await pulledParent(of: facts, after: head)
     var keys: KeyPatterns?
     if !hasOwnRevision || !scope.only.isAll {
-      keys = try? await CommitChanges(of: facts, in: source, cache: cache.unfiltered).keys
-        .map { KeyPatterns($0, hidingOutside: scope.only) }
+      keys = try? await CommitChanges(of: facts, since: base, in: source, cache: cache.unfiltered)
+        .keys.map { KeyPatterns($0, hidingOutside: scope.only) }
     }
     return CommitReach(
-      keys: keys, directories: try? await source.sourceDirectories(changedBy: facts.commit))
+      keys: keys,
+      directories: try? await source.sourceDirectories(changedBy: facts.commit, since: base))
+  }
+
+  /// Returns the second parent if only that has the live commit, as after `git pull`. The merge's change is then the other side's.
+  private func pulledParent(of facts: CommitFacts, after head: CommitID?) async -> CommitID? {
+    guard let head, facts.parents.count == 2, facts.parents[0] != head else { return nil }
+    let git: any ConfigSource = source.withoutFetching
+    guard (try? await git.isAncestor(head, of: facts.parents[1])) == true,
+      (try? await git.isAncestor(head, of: facts.parents[0])) == false
+    else { return nil }
+    return facts.parents[1]
   }
 }
 

@@ -78,9 +78,10 @@ struct ProgressWriter {
     if let known: SourceProgress.WaitingCommit = reader.cache.waiting[commit] { return known }
     let facts: CommitFacts = try await inputs.source.facts(of: commit)
     var entry = SourceProgress.WaitingCommit(facts)
-    entry.reach = await inputs.reach(of: facts)
+    entry.reach = await inputs.reach(of: facts, after: live.commit)
     if let keys: KeySpace = try await reader.state(of: live)?.keys,
-      let edits = await inputs.changes(of: facts)?.edits(given: keys), !edits.isEmpty
+      let edits = await inputs.changes(of: facts, after: live.commit)?.edits(given: keys),
+      !edits.isEmpty
     {
       entry.isLiveAlready = edits.allSatisfy { $0.edit.isPresent(inAnyOf: [keys.part(at: $0.key)]) }
     }
@@ -97,7 +98,7 @@ struct ProgressWriter {
     for (commit, nearest) in recent.reversed() where commit != nearest {
       let directories: [String]? =
         if let earlier = known.outside(commit.text) { earlier.directories } else {
-          try await inputs.source.sourceDirectories(changedBy: commit)
+          try await inputs.source.sourceDirectories(changedBy: commit, since: nil)
         }
       let isReached: Bool = !waiting.contains(nearest)
       if groups.last?.directories != directories || groups.last?.isReached != isReached {

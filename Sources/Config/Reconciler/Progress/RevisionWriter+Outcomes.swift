@@ -6,18 +6,17 @@ extension RevisionWriter {
   /// The number of revisions that are searched for the last one that a force push has kept. Older ones count as kept.
   private static let searchedStates: Int = 200
 
-  /// Adds the facts from which readers get the outcome of this commit, and of those that it undoes.
+  /// Adds the facts from which readers get the outcome of this commit, and of those that a force push discards.
   ///
   /// - Precondition: the record has its lineage.
   /// - Returns: the commit after which the revision carries all others: the live one, or the last that a force push has kept.
   func addOutcomes(
-    of publication: Publication, publishing keys: KeySpace, to record: inout CommitRecord
+    of publication: Publication, to record: inout CommitRecord
   ) async -> CommitID? {
     record.reach = await inputs.reach(
-      of: publication.facts,
+      of: publication.facts, after: store.actual.head,
       hasOwnRevision: publication.facts.parents.first == store.actual.head
         || store.actual.head == nil)
-    record.reverts = await revertedCommits(of: publication, publishing: keys)
     guard let previous: CommitRecord = store.actual.amendment ?? store.actual.headRecord else {
       record.previousReversal = 0
       return store.actual.head
@@ -38,18 +37,26 @@ extension RevisionWriter {
     return await store.compileLive()?.keySpace
   }
 
-  private func revertedCommits(of publication: Publication, publishing keys: KeySpace) async
-    -> [RevertedCommit]?
-  {
-    let named: [CommitID] =
-      (publication.claim?.named ?? [])
-      + (publication.included + [publication.facts]).flatMap(\.claimedReverts)
+  /// Returns the value of `CommitRecord.reverts`.
+  ///
+  /// - Parameter included: the other commits of the revision, among which a refused revert may be.
+  func revertedCommits(
+    of publication: Publication, carrying included: [IncludedCommit], publishing keys: KeySpace
+  ) async -> [RevertedCommit]? {
+    var named: [(commit: CommitID, revert: CommitID)] = []
+    if let claim: RevertClaim = publication.claim {
+      named = claim.named.map { ($0, claim.facts.commit) }
+    }
+    for id in [publication.facts.commit] + included.reversed().map(\.facts.commit) {
+      let facts: CommitFacts? = try? await inputs.source.withoutFetching.facts(of: id)
+      named += (facts?.claimedReverts ?? []).map { ($0, id) }
+    }
     guard !named.isEmpty, let live: KeySpace = await previousKeys() else { return nil }
     var found: [RevertedCommit] = []
-    for commit in named.uniqued(by: \.self).prefix(RevertedCommit.limit) {
+    for (commit, revert) in named.uniqued(by: \.commit).prefix(RevertedCommit.limit) {
       // A message may name any commit, and a rollback must not fail for its record.
       guard let facts: CommitFacts = try? await inputs.source.withoutFetching.facts(of: commit),
-        let edits = await inputs.changes(of: facts)?.edits(given: keys)
+        let edits = await inputs.changes(of: facts, after: nil)?.edits(given: keys)
       else { continue }
       let statuses: [(key: String, parts: [(ValueEdit.Status, ValueEdit.Status)])] = edits.map {
         (
@@ -67,7 +74,7 @@ extension RevisionWriter {
       guard !undone.isEmpty else { continue }
       found.append(
         RevertedCommit(
-          commit: commit, keys: KeyPatterns(undone),
+          commit: commit, revert: revert, keys: KeyPatterns(undone),
           isPartial: statuses.contains { $0.parts.contains { $1 == .present } }))
     }
     return found.isEmpty ? nil : found

@@ -43,8 +43,8 @@ struct CarriedCommits {
       var included = IncludedCommit(valid[commit] ?? facts, fate: .replaced, keys: nil)
       if inputs.clock.uptime() <= deadline, bytes < IncludedCommit.keyBytes {
         try? await compare(&included, with: own)
-        included.skipped = await skippedKeys(of: facts, after: previous)
-        included.reach = await inputs.reach(of: facts)
+        included.skipped = await skippedKeys(of: facts, after: head, replacing: previous)
+        included.reach = await inputs.reach(of: facts, after: head)
       }
       let lists: [[String]?] = [
         included.keys, included.skipped?.entries, included.reach?.keys?.entries,
@@ -58,8 +58,10 @@ struct CarriedCommits {
   }
 
   /// See `IncludedCommit.skipped`.
-  private func skippedKeys(of facts: CommitFacts, after previous: KeySpace) async -> KeyPatterns? {
-    await inputs.changes(of: facts)?.edits(given: previous).map { edits in
+  private func skippedKeys(
+    of facts: CommitFacts, after head: CommitID?, replacing previous: KeySpace
+  ) async -> KeyPatterns? {
+    await inputs.changes(of: facts, after: head)?.edits(given: previous).map { edits in
       KeyPatterns(
         edits.filter {
           !$0.edit.isPresent(inAnyOf: [keys.part(at: $0.key), previous.part(at: $0.key)])

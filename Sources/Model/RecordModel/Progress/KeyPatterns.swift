@@ -16,29 +16,34 @@ package struct KeyPatterns: Hashable, Sendable {
   /// Sorted.
   package let entries: [String]
 
-  package init(_ keys: some Sequence<String>) {
-    var rows = Set(
-      keys.map { Array($0.utf8).split(separator: Self.slash, omittingEmptySubsequences: false) })
-    while rows.count > Self.limit, let column: Int = Self.mostVariedColumn(of: rows) {
+  package init(_ keys: some Sequence<String>) { self.init(keys, keeping: []) }
+
+  /// - Parameter kept: the positions of the segments that are replaced last.
+  private init(_ keys: some Sequence<String>, keeping kept: Set<Int>) {
+    var rows = Set(keys.map(Self.columns))
+    while rows.count > Self.limit,
+      let column: Int = Self.mostVariedColumn(of: rows, except: kept)
+        ?? Self.mostVariedColumn(of: rows, except: [])
+    {
       rows = Set(
         rows.map { row in row.indices.map { $0 == column ? Self.star : row[$0] } })
     }
-    entries = rows.map {
-      String(decoding: Array($0.joined(separator: [Self.slash])), as: UTF8.self)
-    }
-    .sorted()
+    entries = rows.map(Self.text).sorted()
   }
 
   /// Creates the list for a source's record, which must not name the keys of other sources.
   package init(_ keys: [String], hidingOutside filter: KeyFilter) {
-    self.init(
-      keys.map { key in
-        guard !filter.contains(key: key.utf8) else { return key }
-        let hidden: [Segment] = Self.segments(of: key).map {
-          $0 == Self.star ? $0 : Self.checksum(of: $0)
-        }
-        return "/" + String(decoding: Array(hidden.joined(separator: [Self.slash])), as: UTF8.self)
-      })
+    // The filters of other environments most likely name the same positions as this one.
+    let named: [Int] = filter.entries.flatMap { entry in
+      Self.columns(of: entry).enumerated().filter { !$1.isEmpty && $1 != Self.star }.map(\.offset)
+    }
+    let shown: [String] = keys.map { key in
+      guard !filter.contains(key: key.utf8) else { return key }
+      return Self.text(
+        of: Self.columns(of: key).map { $0.isEmpty || $0 == Self.star ? $0 : Self.checksum(of: $0) }
+      )
+    }
+    self.init(shown, keeping: Set(named))
   }
 
   package var isEmpty: Bool { entries.isEmpty }
@@ -72,6 +77,14 @@ package struct KeyPatterns: Hashable, Sendable {
       .allSatisfy { $0 == star || $1 == star || isSame($0, $1) }
   }
 
+  private static func columns(of key: String) -> [Segment] {
+    Array(key.utf8).split(separator: slash, omittingEmptySubsequences: false)
+  }
+
+  private static func text(of row: [Segment]) -> String {
+    String(decoding: Array(row.joined(separator: [slash])), as: UTF8.self)
+  }
+
   private static func segments(of key: String) -> [Segment] {
     Array(key.utf8).split(separator: slash)
   }
@@ -86,12 +99,12 @@ package struct KeyPatterns: Hashable, Sendable {
   }
 
   /// Returns the last of the most varied columns, since filters name leading segments.
-  private static func mostVariedColumn(of rows: Set<[Segment]>) -> Int? {
+  private static func mostVariedColumn(of rows: Set<[Segment]>, except kept: Set<Int>) -> Int? {
     var columns: [Set<Segment>] = Array(repeating: [], count: rows.map(\.count).max() ?? 0)
     for row in rows {
       for (index, segment) in row.enumerated() { columns[index].insert(segment) }
     }
-    return columns.indices.reversed().filter { columns[$0].count > 1 }
+    return columns.indices.reversed().filter { columns[$0].count > 1 && !kept.contains($0) }
       .max { columns[$0].count < columns[$1].count }
   }
 }

@@ -45,7 +45,8 @@ package struct Reversals: Sendable {
         let found: (keys: [String], isWhole: Bool) = part(
           of: commit, in: entry, own, undoneBy: later)
       else { return nil }
-      let revert: CommitID? = later.applied?.facts.commit
+      let revert: CommitID? =
+        later.applied?.reverts?.first { $0.commit == commit }?.revert ?? later.applied?.facts.commit
       let restored: [Reversal] =
         revert.map { undoing($0, in: later, keys: nil) } ?? []
       let again = Set(restored.flatMap(\.keys))

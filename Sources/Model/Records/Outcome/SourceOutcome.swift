@@ -72,15 +72,16 @@ package enum SourceOutcome: Hashable, Sendable {
     let revision: Int64 = entry.revision
     let status: SourceStatus = evidence.status
     // A value that never went live can't have been rolled back.
-    if evidence.isCarried, evidence.included?.fate != .kept {
+    if evidence.isCarried {
+      let isKept: Bool = evidence.included?.fate == .kept
+      // `kept` may follow from the files alone, so the values come first.
+      let skipped: [String]? = evidence.included?.skipped?.entries ?? (isKept ? [] : nil)
       let wasValid: Bool = evidence.included.map { $0.fate == nil } ?? false
-      if !wasValid, evidence.refusal != nil || evidence.isRejected { return nil }
-      guard let skipped: KeyPatterns = evidence.included?.skipped else {
-        return .unknown(revision: revision)
+      if !wasValid, evidence.refusal != nil || evidence.isRejected, !isKept || skipped != [] {
+        return nil
       }
-      if case let keys = asked(skipped.entries), !keys.isEmpty {
-        return .skipped(revision: revision, keys: keys)
-      }
+      guard let keys: [String] = skipped.map(asked) else { return .unknown(revision: revision) }
+      if !keys.isEmpty { return .skipped(revision: revision, keys: keys) }
     }
     guard let commit: CommitID = evidence.facts?.commit else { return .unknown(revision: revision) }
     for reversal in evidence.reversals.undoing(commit, in: entry, keys: evidence.reach?.keys) {

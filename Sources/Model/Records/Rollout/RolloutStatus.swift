@@ -112,14 +112,14 @@ package struct RolloutStatus: Hashable, Sendable, Encodable {
         fix: isUnattended
           ? "start 'configsync run', or run 'configsync apply' again"
           : "see 'configsync rollout status --source \(source)', then restore the missing "
-            + "signal, or use 'rollout abort' or 'rollout promote --skip'")
+            + "signal, or run 'configsync rollout abort' or 'configsync rollout promote --skip'")
     }
     return HealthProblem(
       cause: .rolloutFailed, source: source,
       message: "\(subject) failed" + (record.failure.map { " (\($0.label))" } ?? ""),
       detail: reason.map { oneLine($0) },
       fix: "push a commit that reverts or fixes it; after a false alarm, run 'configsync "
-        + "rollout retry --source \(source) --reason TEXT'. To apply it anyway, use 'rollout promote \(commit) --skip --source \(source) --reason TEXT'"
+        + "rollout retry --source \(source) --reason TEXT'. To apply it anyway, run 'configsync rollout promote \(commit) --skip --source \(source) --reason TEXT'"
     )
   }
 
