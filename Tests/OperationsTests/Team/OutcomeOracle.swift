@@ -12,6 +12,9 @@ final class OutcomeOracle {
   private struct Change {
     var added: Set<String> = []
     var removed: Set<String> = []
+    /// For a merge: the values that either side brings.
+    var merged: Set<String> = []
+    /// True if the commit or a parent has a file that doesn't parse, for which it may stay refused.
     var hasTypo: Bool = false
   }
 
@@ -58,15 +61,20 @@ final class OutcomeOracle {
     let records = RecordReader(store)
     let head: [UInt8]? = store.item(Array(ReservedKeys.head(of: source).utf8))?.value
     let isSettled: Bool = head?.elementsEqual(commits[0].utf8) == true
+    var writtenLater: Set<String> = []
     for commit in commits {
       let change: Change = try change(of: commit, in: team)
+      defer { if change.merged.isEmpty { writtenLater.formUnion(change.added) } }
       guard !change.added.isEmpty else { continue }
       let outcome: SourceOutcome = try await records.outcome(
         of: commit, in: source, searching: .after(0))
       guard
         let isLive: Bool = expectsLive(
           change, isReverted: messages.contains("This reverts commit \(commit)"),
-          messages: messages, isSettled: isSettled && !forgotten.contains(commit),
+          messages: messages,
+          // A value that a later commit has written again may be live only because of that one.
+          isSettled: isSettled && !forgotten.contains(commit)
+            && writtenLater.isDisjoint(with: change.added),
           isKnown: !forgotten.contains(commit))
       else { continue }
       if (outcome.liveRevision != nil) != isLive {
@@ -88,7 +96,12 @@ final class OutcomeOracle {
         ? nil : false
     }
     let hasReturned: Bool = history[(last + 1)...].contains { !$0.isDisjoint(with: change.removed) }
-    guard hasReturned else { return isSettled && !change.hasTypo ? true : nil }
+    guard hasReturned else {
+      let isWhole: Bool = change.merged.allSatisfy { value in
+        history.contains { $0.contains(value) }
+      }
+      return isSettled && isWhole && !change.hasTypo && !isReverted ? true : nil
+    }
     // A commit that only sets the earlier value has overwritten the change, and leaves nothing to roll back.
     let isManual: Bool = messages.contains(Incident.manualFix)
     return isReverted && !isManual && isKnown ? false : nil
@@ -112,10 +125,21 @@ final class OutcomeOracle {
         isPublished = name.hasSuffix(".yaml") && publishes(String(name.dropLast(".yaml".count)))
       } else if line.hasPrefix("+") {
         if isPublished { change.added.formUnion(Self.values(in: String(line))) }
-        if line.contains("typo") { change.hasTypo = true }
       } else if line.hasPrefix("-"), isPublished {
         change.removed.formUnion(Self.values(in: String(line)))
       }
+    }
+    // `git grep` fails if it finds nothing.
+    let trees: [String] = [commit] + parents.map(String.init)
+    change.hasTypo = trees.contains {
+      (try? team.git.run("grep", "-l", "typo", $0, "--", team.directory + "config")) != nil
+    }
+    for parent in parents.count > 1 ? parents : [] {
+      let lines: [Substring] = try team.git.run(
+        "diff", "-U0", String(parent), commit, "--", team.directory + "config"
+      ).split(separator: "\n")
+      change.merged.formUnion(
+        Self.values(in: lines.filter { $0.hasPrefix("+") }.joined(separator: " ")))
     }
     let moved: Set<String> = change.added.intersection(change.removed)
     change.added.subtract(moved)

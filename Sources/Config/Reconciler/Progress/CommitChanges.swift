@@ -58,7 +58,7 @@ struct CommitChanges {
 extension RunInputs {
   /// Returns the changes of the source's own keys; nil if they can't be read. Readers then say "unknown".
   ///
-  /// - Parameter head: the live commit before this one; nil to compare with the first parent.
+  /// - Parameter head: the live commit before this one; nil if there is none.
   func changes(of facts: CommitFacts, after head: CommitID?) async -> CommitChanges? {
     try? await CommitChanges(
       of: facts, since: pulledParent(of: facts, after: head), in: source, cache: cache)

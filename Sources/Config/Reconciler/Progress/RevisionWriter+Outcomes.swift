@@ -55,27 +55,18 @@ extension RevisionWriter {
     var found: [RevertedCommit] = []
     for (commit, revert) in named.uniqued(by: \.commit).prefix(RevertedCommit.limit) {
       // A message may name any commit, and a rollback must not fail for its record.
-      guard let facts: CommitFacts = try? await inputs.source.withoutFetching.facts(of: commit),
-        let edits = await inputs.changes(of: facts, after: nil)?.edits(given: keys)
+      guard let facts: CommitFacts = try? await inputs.source.withoutFetching.facts(of: commit)
       else { continue }
-      let statuses: [(key: String, parts: [(ValueEdit.Status, ValueEdit.Status)])] = edits.map {
-        (
-          $0.key.text,
-          Array(
-            zip(
-              $0.edit.statuses(in: live.part(at: $0.key)),
-              $0.edit.statuses(in: keys.part(at: $0.key))))
-        )
+      // Either side of a merge may be the one that is undone.
+      for parent in facts.parents where found.last?.commit != commit {
+        let changes = try? await CommitChanges(
+          of: facts, since: parent, in: inputs.source, cache: inputs.cache)
+        if let edits = changes?.edits(given: keys),
+          let undone = RevertedCommit(commit, by: revert, edits: edits, from: live, to: keys)
+        {
+          found.append(undone)
+        }
       }
-      let undone: [String] = statuses.filter {
-        $0.parts.contains { $0 == .present && $1 == .undone }
-      }
-      .map(\.key)
-      guard !undone.isEmpty else { continue }
-      found.append(
-        RevertedCommit(
-          commit: commit, revert: revert, keys: KeyPatterns(undone),
-          isPartial: statuses.contains { $0.parts.contains { $1 == .present } }))
     }
     return found.isEmpty ? nil : found
   }
@@ -95,5 +86,22 @@ extension RevisionWriter {
       kept = state.revision - 1
     }
     return (kept, nil)
+  }
+}
+
+extension RevertedCommit {
+  /// Returns nil if the change from `live` to `keys` undoes none of the commit's edits.
+  fileprivate init?(
+    _ commit: CommitID, by revert: CommitID, edits: [(key: ConfigPath, edit: ValueEdit)],
+    from live: KeySpace, to keys: KeySpace
+  ) {
+    let undone: [String] = edits.filter { key, edit in
+      zip(edit.statuses(in: live.part(at: key)), edit.statuses(in: keys.part(at: key)))
+        .contains { $0 == .present && $1 == .undone }
+    }.map(\.key.text)
+    guard !undone.isEmpty else { return nil }
+    self.init(
+      commit: commit, revert: revert, keys: KeyPatterns(undone),
+      isPartial: edits.contains { $0.edit.statuses(in: keys.part(at: $0.key)).contains(.present) })
   }
 }
