@@ -13,9 +13,34 @@ port, log = int(sys.argv[1]), sys.argv[2]
 # Paths with /busy that were asked for before.
 busy: set[str] = set()
 
+HEAD, TIP, OLD_HEAD, TRIAL, OLD_TRIAL, LATER = (digit * 40 for digit in "abcdef")
+
+
+def merge_request(commit: str, project: int = 1) -> dict[str, object]:
+    """Returns a merge request of GitLab whose head pipeline runs on a commit."""
+    pipeline = {"id": 70, "sha": commit, "project_id": project}
+    return {"target_project_id": 1, "head_pipeline": pipeline}
+
+
+GITLAB: dict[str, dict[str, object]] = {
+    "merge_requests/1": merge_request(HEAD),
+    "merge_requests/2": merge_request(TRIAL),
+    "merge_requests/3": {"target_project_id": 1, "head_pipeline": None},
+    "merge_requests/4": merge_request(OLD_HEAD),
+    "merge_requests/5": merge_request(OLD_TRIAL),
+    "merge_requests/6": merge_request(LATER),
+    "merge_requests/7": merge_request(HEAD, project=2),
+    f"commits/{TRIAL}": {"parent_ids": [TIP, HEAD]},
+    f"commits/{OLD_HEAD}": {"parent_ids": [TIP]},
+    f"commits/{OLD_TRIAL}": {"parent_ids": [TIP, OLD_HEAD]},
+    f"commits/{LATER}": {"parent_ids": [HEAD]},
+}
+
 
 def answer(path: str, headers: dict[str, str]) -> tuple[int, dict[str, str], str]:
     """Returns the status code, headers and body that a part of the path selects."""
+    if (resource := "/".join(path.split("/")[-2:])) in GITLAB:
+        return 200, {}, json.dumps(GITLAB[resource])
     if "/busy" in path and path not in busy:
         busy.add(path)
         return 503, {"Retry-After": "0"}, "{}"

@@ -23,6 +23,8 @@ actor PullRequestChecker {
     /// Delays after failed rounds.
     static let backoff: Backoff = Backoff(
       initial: spacing, maximum: .seconds(300), jitter: Backoff.narrowJitter)
+    /// Delays between looks for the pipeline of a merge request at GitLab, which may never get one.
+    static let pipelineBackoff: Backoff = Backoff(initial: spacing, maximum: .seconds(3600))
   }
 
   /// The facts that a status depends on, besides the pull request's head.
@@ -45,6 +47,8 @@ actor PullRequestChecker {
     var delivered: CommitStatus?
     /// The time at which the provider last rejected the status.
     var rejectedAt: ContinuousClock.Instant?
+    /// The next look for a pipeline that the status can join; nil unless one was missing.
+    var pipelineRetry: (due: ContinuousClock.Instant, backoff: Backoff)?
   }
 
   nonisolated let source: DaemonFile.Source
@@ -191,7 +195,8 @@ actor PullRequestChecker {
           await secrets.keyIDs(of: name, beside: client)
         }
       }
-      try await deliver(head.commit, to: forge, with: check)
+      let numbers: [Int] = requests.filter { $0.head == head.commit }.map(\.number)
+      try await deliver(head.commit, of: numbers, to: forge, with: check)
     }
     return true
   }
@@ -221,7 +226,8 @@ actor PullRequestChecker {
     for request in requests {
       if pushed.contains(request.head) {
         heads.append((request.head, nil))
-      } else if destination.pullRequests == .all {
+      } else if destination.pullRequests == .all, address.kind != .gitlab {
+        // GitLab accepts no status for a fork's commit.
         heads.append((request.head, request))
       }
     }
@@ -263,16 +269,20 @@ actor PullRequestChecker {
           "can't validate a pull request", metadata: ["commit": "\(head)", "error": "\(error)"])
       }
     }
+    let previous: Entry? = entries[head]
     entries[head] = Entry(
       base: base, status: status, validatedAt: .now, dependsOnKeys: dependsOnKeys,
-      delivered: entries[head]?.delivered)
+      delivered: previous?.delivered,
+      pipelineRetry: previous?.status == status ? previous?.pipelineRetry : nil)
   }
 
   /// Sends a status unless the provider has it.
-  private func deliver(_ head: CommitID, to forge: ForgeClient, with check: MergeCheck) async throws
-  {
+  private func deliver(
+    _ head: CommitID, of numbers: [Int], to forge: ForgeClient, with check: MergeCheck
+  ) async throws {
     guard let entry: Entry = entries[head], entry.delivered != entry.status,
-      entry.rejectedAt.map({ .now > $0 + Limits.retryDelay }) ?? true
+      entry.rejectedAt.map({ .now > $0 + Limits.retryDelay }) ?? true,
+      entry.pipelineRetry.map({ .now > $0.due }) ?? true
     else { return }
     // Once the branch contains the commit, its status says whether it is live. A fast-forward may
     // have happened during the validation.
@@ -281,7 +291,12 @@ actor PullRequestChecker {
       entries[head]?.delivered = entry.status
       return
     }
-    let outcome: RequestSender.Outcome = try await forge.set(entry.status, of: head)
+    guard let outcome = try await forge.set(entry.status, of: head, inPullRequests: numbers) else {
+      var backoff: Backoff = entry.pipelineRetry?.backoff ?? Limits.pipelineBackoff
+      let delay: Duration = backoff.next()
+      entries[head]?.pipelineRetry = (.now + delay, backoff)
+      return
+    }
     // An outage counts against the round, which recovers even if the pull request is closed meanwhile.
     if case .failed(let reason, let retryAfter) = outcome {
       await list.pause(for: retryAfter ?? .zero)

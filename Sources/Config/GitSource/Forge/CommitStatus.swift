@@ -172,11 +172,19 @@ public struct StatusAddress: Hashable, Sendable {
   public func request(
     _ status: CommitStatus, of commit: CommitID, token: String
   ) -> OutgoingRequest {
+    request(status, of: commit, inPipeline: nil, token: token)
+  }
+
+  /// Returns the request that sets a status, at GitLab in the given pipeline of the commit.
+  func request(
+    _ status: CommitStatus, of commit: CommitID, inPipeline pipeline: Int64?, token: String
+  ) -> OutgoingRequest {
     var members =
       kind == .gitlab
       ? ["state": status.state.gitlab, "name": status.context]
       : ["state": status.state.rawValue, "context": status.context]
     members["description"] = StatusAddress.cut(description(of: status))
+    members["pipeline_id"] = pipeline.map(String.init)
     return request("statuses/\(commit.text)", members, token: token)
   }
 

@@ -1,5 +1,4 @@
 package import ConfigModel
-import OutboundHTTP
 
 /// An open pull request, as the Git provider lists it.
 package struct OpenPullRequest: Hashable, Sendable {
@@ -67,12 +66,5 @@ extension ForgeClient {
         branch: item.sourceBranch ?? item.head?.ref, url: item.gitLabPage ?? item.page,
         title: item.title)
     }.sorted { $0.number > $1.number }
-  }
-
-  /// Sets a commit status, without retrying.
-  package func set(_ status: CommitStatus, of commit: CommitID) async throws
-    -> RequestSender.Outcome
-  {
-    try await sender.send(address.request(status, of: commit, token: token), to: address)
   }
 }
