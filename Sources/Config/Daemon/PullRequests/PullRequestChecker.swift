@@ -24,7 +24,7 @@ actor PullRequestChecker {
     static let backoff: Backoff = Backoff(
       initial: spacing, maximum: .seconds(300), jitter: Backoff.narrowJitter)
     /// Delays between looks for the pipeline of a merge request at GitLab, which may never get one.
-    static let pipelineBackoff: Backoff = Backoff(initial: spacing, maximum: .seconds(3600))
+    static let pipelineBackoff: Backoff = .init(initial: spacing, maximum: .seconds(3600))
   }
 
   /// The facts that a status depends on, besides the pull request's head.
