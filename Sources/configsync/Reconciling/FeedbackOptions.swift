@@ -24,7 +24,7 @@ struct FeedbackOptions: ParsableArguments {
   @Option(
     help: """
       Which pull requests are validated and get a status: none, branches, or all, which includes \
-      forks. Default: branches.
+      forks, except on GitLab. Default: branches.
       """)
   var statusPullRequests: PullRequestScope?
 

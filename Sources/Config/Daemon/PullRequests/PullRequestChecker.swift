@@ -292,6 +292,10 @@ actor PullRequestChecker {
       return
     }
     guard let outcome = try await forge.set(entry.status, of: head, inPullRequests: numbers) else {
+      if entry.pipelineRetry == nil {
+        logger.info(
+          "a merge request gets its status once it has a pipeline", metadata: ["commit": "\(head)"])
+      }
       var backoff: Backoff = entry.pipelineRetry?.backoff ?? Limits.pipelineBackoff
       let delay: Duration = backoff.next()
       entries[head]?.pipelineRetry = (.now + delay, backoff)
