@@ -115,7 +115,8 @@ var targets: [Target] = [
     name: "TestSupport", dependencies: ["CTestEnvironment", "HostProcess"],
     path: "Tests/TestSupport",
     exclude: [
-      "Remotes/fault_proxy.py", "Remotes/forge.py", "Remotes/server_process.py",
+      "Remotes/fault_proxy.py", "Remotes/forge.py", "Remotes/pulls.py", "Remotes/reviews.py",
+      "Remotes/server_process.py",
     ],
     swiftSettings: strict),
   .target(

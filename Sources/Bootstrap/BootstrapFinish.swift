@@ -20,7 +20,7 @@ package struct BootstrapFinish: Sendable {
   /// Problems that have nothing to do with the setup, and so don't fail it.
   private static let unrelated: Set<HealthProblem.Cause> = [
     .backupFailed, .backupOverdue, .consumerRejected, .consumerCertificate, .consumerMissing,
-    .consumerBehind, .consumerFailing, .consumerDuplicate, .statusesFailing,
+    .consumerBehind, .consumerFailing, .consumerDuplicate, .statusesFailing, .ownerUnknown,
   ]
   /// Problems of single changes. They don't fail the setup of a source that has a live commit.
   private static let ofChanges: Set<HealthProblem.Cause> = [

@@ -1,6 +1,5 @@
+import Records
 import Testing
-
-@testable import Console
 
 struct CommitCSVTests {
   @Test(arguments: [
@@ -8,6 +7,6 @@ struct CommitCSVTests {
     ("a\n=1", "a\n'=1"), ("\"=1\"", "\"\"'=1\"\""), ("a-b@c, d", "a-b@c, d"),
   ])
   func noCellIsAFormula(text: String, expected: String) {
-    #expect(CommitCSV.cell(text) == "\"\(expected)\"")
+    #expect(CSVTable.cell(text) == "\"\(expected)\"")
   }
 }

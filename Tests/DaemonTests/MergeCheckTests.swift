@@ -40,8 +40,9 @@ struct MergeCheckTests {
     let check = MergeCheck(
       clone: clone, context: "c", signers: TrustedSigners(), requiresSignatures: false,
       cache: CompileCache(), clock: ReconcilerClock(now: { time }, offset: { _, _ in 0 }))
-    let status: CommitStatus = try await check.status(
-      of: clone.repository.resolve("topic"), into: tip, given: SourceFacts(live: CommitID(live)))
+    let status: CommitStatus = try await check.result(
+      of: clone.repository.resolve("topic"), into: tip, given: SourceFacts(live: CommitID(live))
+    ).status
     return "\(status.state): \(status.description)"
   }
 

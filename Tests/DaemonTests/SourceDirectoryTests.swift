@@ -146,9 +146,10 @@ struct SourceDirectoryTests {
       cache: CompileCache())
     func status() async throws -> String {
       let tip: CommitID = try await clone.fetch(following: "main").tip
-      let status: CommitStatus = try await check.status(
+      let status: CommitStatus = try await check.result(
         of: clone.repository.resolve("topic"), into: tip,
-        given: SourceFacts(live: CommitID(first)))
+        given: SourceFacts(live: CommitID(first))
+      ).status
       return "\(status.state): \(status.description)"
     }
     try git.run("checkout", "-q", "-b", "topic")

@@ -191,6 +191,14 @@ tests:
     promql_expr_test:
       - {expr: *firing, eval_time: 9m, exp_samples: []}
       - {expr: *firing, eval_time: 11m, exp_samples: [{labels: '{alertname="PrefixUnmatched"}', value: 1}]}
+  - name: an owner is unknown
+    interval: 15s
+    input_series:
+      - {series: 'up{job="configsync",instance="a"}', values: '1x80'}
+      - {series: 'configsync_health_problems{job="configsync",instance="a",source="s",cause="owner_unknown"}', values: '1x80'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m, exp_samples: []}
+      - {expr: *firing, eval_time: 11m, exp_samples: [{labels: '{alertname="OwnerUnknown"}', value: 1}]}
   - name: a change of a source stays pending
     interval: 15s
     input_series:

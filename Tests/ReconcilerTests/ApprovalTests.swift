@@ -169,7 +169,7 @@ struct ApprovalTests {
       let inputs = RunInputs(
         source: history.source, cache: CompileCache(),
         clock: ReconcilerClock(now: { 0 }, offset: { _, _ in 0 }), options: ReconcileOptions(),
-        tip: history.tip)
+        reviews: .presumed, tip: history.tip)
       let judge = CommitJudge(inputs: inputs, live: LiveHistory(assumingAncestorsOf: nil))
       let verdict: CommitJudge.Verdict = try await judge.verdict(
         on: history.source.facts(of: history.tip), after: history.live)

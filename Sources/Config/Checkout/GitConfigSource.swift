@@ -10,7 +10,7 @@ public struct GitConfigSource: ConfigSource {
   private let given: String
   /// The branch that `HEAD` stood for at the start. The source doesn't follow a checkout to another one.
   private var pinned: String?
-  private let mirror: GitMirror?
+  let mirror: GitMirror?
   private let verifier: SignatureVerifier
   private let history: DirectoryHistory
   private var fetchesHistory: Bool = true
@@ -109,7 +109,7 @@ public struct GitConfigSource: ConfigSource {
     return tip
   }
 
-  private func latestCommit() async throws -> CommitID {
+  func latestCommit() async throws -> CommitID {
     guard let mirror else { return try repository.resolve(revision) }
     guard let tip = try mirror.tip() else {
       throw await mirror.failure

@@ -15,6 +15,10 @@ public struct Compilation: Sendable {
   public var extent = Extent.whole
   /// The search that decides whether the commit is an exempt rollback; nil if that would change nothing.
   public var rollbackSearch: RollbackSearch?
+  /// The changes of services' bindings that the commit's author may make if they are a rollback.
+  package var bindingRollback: [AccessDifference] = []
+  /// The reviews without which the reconciler refuses the commit. `diagnostics` has a note about them.
+  package var reviewNeeds: [ReviewNeed] = []
   /// True if the mistakes in the secrets that the commit adds refuse it. Only the reconciler can find those.
   var refusesMistakes: Bool = false
   /// An upper bound of the size of all keys and values; nil if they must be counted.
@@ -262,14 +266,18 @@ extension Compilation {
       author.isMerger = history.isMerge
       var owners = OwnerStage(
         settings, tree, by: author, merging: history.authorship, after: last, cache: cache)
-      let isOnCall: Bool = author.merging(history.authorship.all).isAmong(
-        last?.settings.onCall ?? [])
-      owners.checkRules()
-      if !(isOnCall && history.restoresLiveValues) { owners.check(keySpace) }
-      if isOnCall, !owners.diagnostics.isEmpty {
-        rollbackSearch = search
+      let onCall: Set<MailAddress> = last?.settings.onCall ?? []
+      let isOnCall: Bool =
+        history.isProposedOnCall || author.merging(history.authorship.all).isAmong(onCall)
+      owners.checkRules(restoresServices: isOnCall && history.restoresBindings)
+      if isOnCall, owners.hasObjections {
+        bindingRollback = BindingChange.all(from: last?.settings.access, to: settings.access)
+          .filter(\.isOfService).map(\.difference)
       }
-      rules = owners.diagnostics + rules
+      if !(isOnCall && history.restoresLiveValues) { owners.check(keySpace) }
+      if isOnCall, owners.hasObjections { rollbackSearch = search }
+      reviewNeeds = owners.needs
+      rules = owners.diagnostics + ReviewNeed.notes(about: owners.needs) + rules
     }
     add(rules)
   }

@@ -19,6 +19,9 @@ public struct FollowedSource: Sendable {
   private var logger: Logger
   let doorbell = Doorbell()
   let figures: SourceFigures
+  let reviewCache: ReviewCache = .init()
+  /// The Git provider that gets the source's statuses, and knows its reviews; nil if there is none.
+  var provider: FeedbackDestination?
   /// The directory for the watermark; nil to keep it in memory.
   var stateDirectory: String?
   package var rollout: RolloutOptions = RolloutOptions()
@@ -70,7 +73,12 @@ public struct FollowedSource: Sendable {
         WatermarkStorage(
           in: $0, scope: [repository ?? ""] + client.endpointNames.sorted(), logger: logger)
       }
+      configured.provider = provider.map {
+        ReviewProvider(
+          ProviderReviews(of: source, connect: $0.reviewClient), cache: reviewCache, clock: .system)
+      }
       let reconciler: SourceReconciler = configured
+      async let _: Void = OwnerMonitor(presence: presence, logger: logger).run(reconciler.provider)
       async let _: Void = labelMetrics(of: reconciler)
 
       var loop = ReconcileLoop(

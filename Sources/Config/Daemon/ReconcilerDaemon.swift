@@ -37,6 +37,7 @@ public struct ReconcilerDaemon: Sendable {
     self.followed = followed.map { source in
       var source: FollowedSource = source
       source.stateDirectory = mirrorFolder
+      source.provider = file.statuses.first { $0.getsStatuses && $0.source == source.name }
       return source
     }
     repositories = Dictionary(

@@ -39,6 +39,7 @@ type Commit = {
   body?: string;
   email?: string;
   mergedBy?: string;
+  approvers?: string[];
   pullRequest?: string;
   cause?: string;
   note?: string;

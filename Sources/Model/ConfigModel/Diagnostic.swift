@@ -116,6 +116,8 @@ public enum DiagnosticCode: String, Hashable, Sendable, CaseIterable {
   case policyViolation = "policy.violation"
   case policyInvalid = "policy.invalid"
   case ownerDenied = "owner.denied"
+  case ownerReview = "owner.review"
+  case ownerUnknown = "owner.unknown"
   case pruneLimit = "prune.limit"
   case pruneEmpty = "prune.empty"
   case mergeMethod = "merge.method"

@@ -15,7 +15,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     }
   }
 
-  /// The person who applied a commit during a freeze, and the reason.
+  /// The person who applied a commit during a freeze or without its review, and the reason.
   public struct Override: Hashable, Sendable, Codable {
     public var by: String
     public var reason: String
@@ -117,6 +117,10 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   /// The latest earlier revision that may be a reversal, so that readers can skip those in between; 0 if there is none.
   /// Nil in records of 0.15.0 and earlier.
   package var previousReversal: Int64?
+  /// The pull requests of the revision's commits. Nothing is known of a commit that none of them lists.
+  package var reviews: [ReviewRecord]?
+  /// The override with which the revision was applied without a check of its reviews; nil if there was none.
+  package var reviewOverride: Override?
 
   /// True if the revision has undone or discarded an earlier commit.
   package var isReversal: Bool {
@@ -197,7 +201,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
       secrets, changes, lineage, rollout, directory, provenance, delegated, baseRevision, files,
       undoes, includes, replayEnd, gapEnd, cluster, holdsConsumers, sourceDirectory, declaredPrefix,
       unmatched, released, changesScope, staged, unrelated, secretRepository, reach, reverts,
-      discardsAfter, previousReversal
+      discardsAfter, previousReversal, reviews, reviewOverride
   }
 
   public init(from decoder: any Decoder) throws {
@@ -240,6 +244,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     reverts = try container.decodeIfPresent([RevertedCommit].self, forKey: .reverts)
     discardsAfter = try container.decodeIfPresent(Int64.self, forKey: .discardsAfter)
     previousReversal = try container.decodeIfPresent(Int64.self, forKey: .previousReversal)
+    reviews = try container.decodeIfPresent([ReviewRecord].self, forKey: .reviews)
+    reviewOverride = try container.decodeIfPresent(Override.self, forKey: .reviewOverride)
   }
 
   public func encode(to encoder: any Encoder) throws {
@@ -283,6 +289,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     try container.encodeIfPresent(reverts, forKey: .reverts)
     try container.encodeIfPresent(discardsAfter, forKey: .discardsAfter)
     try container.encodeIfPresent(previousReversal, forKey: .previousReversal)
+    try container.encodeIfPresent(reviews, forKey: .reviews)
+    try container.encodeIfPresent(reviewOverride, forKey: .reviewOverride)
   }
 }
 

@@ -84,6 +84,8 @@ package struct PresenceRecord: Hashable, Sendable, Codable {
   package var withdrawnThrough: Int64?
   /// The source's failing destinations, with those of commit statuses first; nil if there are none.
   package var failingDestinations: [FailingDestination]?
+  /// The live names in `owners` that the Git provider doesn't resolve, each with the cause; nil if there are none.
+  package var unknownOwners: [String]?
 
   package init(instance: String, isActive: Bool) {
     self.instance = instance

@@ -27,6 +27,9 @@ struct FilteredLog: Sendable {
     }
   }
 
+  /// The most records in one request.
+  private static let pageSize: Int = 1000
+
   /// Latest first.
   private(set) var entries: [AuditEntry] = []
   private(set) var decisions: [Decision] = []
@@ -76,7 +79,8 @@ struct FilteredLog: Sendable {
     _ filter: Filter, of sources: [String]?, limit: Int, from client: ConfigClient
   ) async throws {
     var cursor: AuditCursor = client.records().entries(
-      .older, than: min(filter.last, .max - 1) + 1, of: sources, pageSize: min(limit, .max - 1) + 1)
+      .older, than: min(filter.last, .max - 1) + 1, of: sources,
+      pageSize: min(limit, Self.pageSize) + 1)
     var isRetained: Bool = true
     let spans: [KeySpan]? = filter.keys?.spans
     while let entry = try await cursor.next(), entry.revision >= filter.first {

@@ -5,6 +5,14 @@ import RecordModel
 import Records
 
 struct LogCommand: AsyncParsableCommand {
+  enum Format: String, ExpressibleByArgument, CaseIterable {
+    case text, json, csv
+
+    init?(argument: String) {
+      self.init(rawValue: OutputFormat(argument: argument)?.rawValue ?? argument)
+    }
+  }
+
   static let configuration = CommandConfiguration(
     commandName: "log", abstract: "List applied commits, latest first.",
     discussion: """
@@ -15,6 +23,7 @@ struct LogCommand: AsyncParsableCommand {
         configsync log -n 5
         configsync log HEAD~3..HEAD --patch
         configsync log /production/payments/ --since 7d --author ada
+        configsync log /production/ --since 2026-01-01 --patch -o csv
       """)
 
   /// The number of merged commits that are listed below a revision.
@@ -34,14 +43,20 @@ struct LogCommand: AsyncParsableCommand {
       "Also list operators' decisions, drift corrections, the manual writes that they undid, secret refreshes, and commits that don't concern a source."
   )
   var all: Bool = false
-  @Option(name: [.long, .customShort("n")], help: "The maximum number of commits to list.")
-  var limit = 50
+  @Option(
+    name: [.customLong("limit"), .customShort("n")],
+    help: ArgumentHelp(
+      "The maximum number of commits to list. Default: 50, or all for CSV.", valueName: "limit"))
+  var givenLimit: Int?
   @Flag(help: "Show the old and new values of each revision, as 'show' does.")
   var patch: Bool = false
   @OptionGroup(title: "Repository (for compacted values)") var repository: RepositoryOptions
-  @OptionGroup var form: OutputOptions
+  @Option(name: .shortAndLong, help: "text, json or csv. With --patch, CSV has a row for each key.")
+  var output: Format = .text
   @OptionGroup var color: ColorOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
+
+  private var limit: Int { givenLimit ?? (output == .csv ? .max : 50) }
 
   /// The ends of an argument such as `HEAD~2..HEAD`.
   private var range: (after: String, until: String)? {
@@ -84,13 +99,13 @@ struct LogCommand: AsyncParsableCommand {
         style: color.style(), details: details)
       if let rest { print(rest) }
     }
-    if patch {
-      try form.show(patches) { printRows() }
-      noteOrigin(of: patches.flatMap(\.values))
-    } else {
-      try form.show(rows.map(\.change)) { printRows() }
+    switch output {
+    case .text: printRows()
+    case .json: try patch ? printJSON(patches) : printJSON(rows.map(\.change))
+    case .csv: print((patch ? LogCSV(patches) : LogCSV(rows.map(\.change))).text, terminator: "")
     }
-    if rest != nil, form.output == .json {
+    noteOrigin(of: patches.flatMap(\.values))
+    if rest != nil, output != .text {
       printError("configsync: the list is cut short at \(limit) entries: raise --limit for more")
     }
   }
@@ -122,7 +137,7 @@ struct LogCommand: AsyncParsableCommand {
     }
     var filter = FilteredLog.Filter(
       source: source, author: author,
-      includesCorrections: all, includesUnrelated: all || form.output == .json)
+      includesCorrections: all, includesUnrelated: all || output == .json)
     if let range {
       filter.first = try await client.lastRevision(until: range.after, of: source) + 1
       // The latest commit may not be live yet.

@@ -1,6 +1,7 @@
 import Checkout
 import Compiler
 import ConfigModel
+import Foundation
 import GitSource
 import Reconciler
 import RecordModel
@@ -26,6 +27,13 @@ struct PrintedPastValue: Encodable {
   /// The beginning of the value, for a line of text.
   var excerpt: String {
     isCompacted ? "(compacted)" : ValueDiff.visible(ValueChange(old: nil, new: value).excerpt)
+  }
+
+  /// The whole value as text, or in Base64 if it is binary.
+  var wholeText: String {
+    guard let value else { return "(compacted)" }
+    return String(validating: value.bytes, as: UTF8.self)
+      ?? "(base64) " + Data(value.bytes).base64EncodedString()
   }
 
   func encode(to encoder: any Encoder) throws {

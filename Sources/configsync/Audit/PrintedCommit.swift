@@ -35,6 +35,10 @@ struct PrintedCommit: Encodable {
   var mergedBy: String?
   var mergerEmail: String?
   var pullRequest: String?
+  /// The accounts that approved the pull request; empty if nobody did, and nil if that is unknown.
+  var approvers: [String]?
+  /// The account that merged it.
+  var mergerAccount: String?
   /// The user behind a manual write or an emergency restore, and the reason for the restore.
   var user: String?
   var reason: String?
@@ -58,6 +62,8 @@ struct PrintedCommit: Encodable {
   var scopeChange: String?
   /// For a revision during a freeze: the user who applied it, and their reason.
   var freezeOverride: CommitRecord.Override?
+  /// The same for a revision without the reviews that `owners` requires.
+  var reviewOverride: CommitRecord.Override?
 
   /// Describes the value of one key.
   init(revision: Int64, origin: ChangeOrigin) {
@@ -77,7 +83,10 @@ struct PrintedCommit: Encodable {
     body = facts?.body
     mergedBy = origin.contribution?.merge.by?.name
     mergerEmail = origin.contribution?.merge.by?.email
-    pullRequest = origin.contribution?.merge.pullRequest
+    pullRequest = origin.pullRequest
+    approvers = origin.review?.approvers
+    mergerAccount = origin.review?.merger
+    reviewOverride = origin.entry?.applied?.reviewOverride
     user = origin.entry?.correction?.emergency?.by
     reason = origin.entry?.correction?.emergency?.reason
     note = origin.gap
@@ -154,8 +163,9 @@ struct PrintedCommit: Encodable {
       rollback == nil
       ? freezeOverride.map { "applied during a freeze by \($0.by): \($0.reason)" } : nil
     let remarks: [String] = [
-      request, mergedBy.map { "merged by \($0)" }, editors.map { "also edited by \($0)" }, rollback,
-      scopeChange, override, gap, note,
+      request, approval, (mergerAccount ?? mergedBy).map { "merged by \($0)" },
+      editors.map { "also edited by \($0)" }, rollback, scopeChange, override,
+      reviewOverride?.reviewNote, gap, note,
       verified == false ? "unverified name" : nil,
     ]
     .compactMap(\.self)
@@ -165,6 +175,12 @@ struct PrintedCommit: Encodable {
       remarks.isEmpty ? nil : "(\(remarks.joined(separator: ", ")))",
     ]
     return printableLine(parts.compactMap(\.self).joined(separator: " "))
+  }
+
+  /// Nil if the approvers are unknown, or if there was no pull request to approve.
+  private var approval: String? {
+    guard let approvers, pullRequest != nil else { return nil }
+    return "approved by " + (approvers.isEmpty ? "nobody" : approvers.joined(separator: " and "))
   }
 
   /// The lines of the message's body, indented.

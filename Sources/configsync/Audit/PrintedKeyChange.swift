@@ -16,6 +16,10 @@ struct PrintedKeyChange: Encodable {
   var cause: ChangeOrigin.Kind
   var commit: String?
   var author: String?
+  /// See `PrintedCommit`.
+  var pullRequest: String?
+  var approvers: [String]?
+  var mergerAccount: String?
 
   init(_ change: RevisionChanges.Change, by origin: PrintedCommit) {
     key = String(decoding: change.key, as: UTF8.self)
@@ -28,5 +32,8 @@ struct PrintedKeyChange: Encodable {
     cause = origin.kind
     commit = origin.commit
     author = origin.author
+    pullRequest = origin.pullRequest
+    approvers = origin.approvers
+    mergerAccount = origin.mergerAccount
   }
 }

@@ -8,12 +8,18 @@ import StoreModel
 struct RevisionPatch: Encodable {
   private enum CodingKeys: CodingKey { case keys, isComplete }
 
-  private let change: PrintedCommit
-  private var keys: [PrintedKeyChange] = []
+  let change: PrintedCommit
+  private(set) var keys: [PrintedKeyChange] = []
+  /// The origin of each of `keys`.
+  private(set) var origins: [PrintedCommit] = []
+  /// The reasons why `keys` may be incomplete, for people.
+  private(set) var gaps: [String] = []
   /// False if the revision may have changed more of the selected keys.
   private var isComplete: Bool = false
-  private(set) var lines: [String] = []
+  private var changeLines: [String] = []
   private(set) var values: [PastValue] = []
+
+  var lines: [String] { (changeLines + gaps.map { "(\($0))" }).map { "    " + $0 } }
 
   /// - Parameter selection: nil for all keys.
   static func all(
@@ -39,7 +45,7 @@ struct RevisionPatch: Encodable {
           at: change.revision, entry: entry)
         patch.add(found, origins: origins)
       } catch let error as ClientError where error.cause == .permissionDenied {
-        patch.lines = ["    (this user may not read the changed keys)"]
+        patch.gaps = ["this user may not read the changed keys"]
       }
       patches.append(patch)
     }
@@ -52,9 +58,10 @@ struct RevisionPatch: Encodable {
     keys = zip(found.changes, origins).map(PrintedKeyChange.init)
     isComplete = found.isComplete && !found.isRestricted
     values = found.changes.flatMap { [$0.old, $0.new] }
-    lines = found.changes.flatMap(\.lines).map { "    " + $0 }
-    if !found.isComplete { lines.append("    (compacted: it may have changed more keys)") }
-    if found.isRestricted { lines.append("    (only the keys that this user may read)") }
+    self.origins = origins
+    changeLines = found.changes.flatMap(\.lines)
+    if !found.isComplete { gaps.append("compacted: it may have changed more keys") }
+    if found.isRestricted { gaps.append("only the keys that this user may read") }
   }
 
   func encode(to encoder: any Encoder) throws {

@@ -125,3 +125,17 @@ struct ChangeTable {
     return fence + space + cell + space + fence
   }
 }
+
+extension ChangeTable {
+  /// - Parameter directory: the source's directory with a slash, which precedes each file.
+  init(_ changes: [VisibleChange], _ access: [AccessDifference], under directory: String) {
+    self.init(
+      rows: changes.map { change in
+        Row(
+          key: change.key.text, old: change.old?.value, new: change.new?.value,
+          place: (change.new ?? change.old).map { _, origin in
+            "\(directory)\(origin.file):\(origin.start.line):\(origin.start.column)"
+          }, types: change.types)
+      }, access: access)
+  }
+}

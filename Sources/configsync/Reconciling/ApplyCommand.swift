@@ -38,6 +38,12 @@ struct ApplyCommand: AsyncParsableCommand {
   @Option(help: "Apply despite a freeze. The reason given here is recorded with the commit.")
   var duringFreeze: String?
 
+  @Option(
+    help:
+      "Apply without the reviews that 'owners' requires. The reason given here is recorded with each commit."
+  )
+  var withoutReview: String?
+
   @OptionGroup var arguments: ReconcileArguments
   @OptionGroup(title: "Signatures") var trust: TrustOptions
   @OptionGroup(title: "Secrets") var secrets: SecretOptions
@@ -46,8 +52,9 @@ struct ApplyCommand: AsyncParsableCommand {
   @OptionGroup var color: ColorOptions
 
   func validate() throws {
-    if let duringFreeze, duringFreeze.trimmingCharacters(in: .whitespaces).isEmpty {
-      throw ValidationError("--during-freeze requires a reason")
+    for (flag, reason) in [("--during-freeze", duringFreeze), ("--without-review", withoutReview)]
+    where reason?.trimmingCharacters(in: .whitespaces).isEmpty == true {
+      throw ValidationError("\(flag) requires a reason")
     }
   }
 
@@ -58,9 +65,8 @@ struct ApplyCommand: AsyncParsableCommand {
     let cache = try cache.makeCache()
     var options = try arguments.options()
     options.keepsBranch = rev == nil
-    if let duringFreeze {
-      options.freezeOverride = .init(by: cluster.operatorName, reason: duringFreeze)
-    }
+    options.freezeOverride = duringFreeze.map { .init(by: cluster.operatorName, reason: $0) }
+    options.reviewOverride = withoutReview.map { .init(by: cluster.operatorName, reason: $0) }
     let (chosen, secrets) = (options, try secrets.settings())
     var gate: Reconciler.RolloutOptions = try arguments.rollout.options(of: arguments.name)
     gate.defersToDaemon = true
@@ -72,7 +78,7 @@ struct ApplyCommand: AsyncParsableCommand {
       let source: GitConfigSource = try await confirmed(opened, named: chosen.name, in: client)
       ProgressLine.show("reading the repository")
       return try await source.withLatestCommits {
-        if duringFreeze != nil, plan == nil {
+        if duringFreeze ?? withoutReview != nil, plan == nil {
           try await cluster.confirmWaitingCommits(of: source, named: chosen.name, in: client)
         }
         let progress = ProgressLine("applying")

@@ -180,14 +180,18 @@ struct PlanCommand: AsyncParsableCommand {
         .unknown, "the plan was not saved: its secrets were not compared, so it can't be applied")
     }
     if let out { try PlanFile.write(plan, to: out) }
+    let refused = try await RefusedChanges(of: plan, in: merge?.source ?? source, cache: cache)
+    let printer = PlanPrinter(
+      plan: plan,
+      refusedTable: refused.map { ChangeTable($0.keys, $0.access, under: repository.path.prefix) })
     switch output {
-    case .text: show(plan)
-    case .json: try printJSON(PrintedPlan(plan, warnings: warnings.added))
+    case .text: printer.printText(color.style())
+    case .json: try printJSON(PrintedPlan(plan, refused: refused, warnings: warnings.added))
     case .markdown where verdict?.isUnrelated == true && plan.changes.isEmpty:
       print(PlanComment.unrelated(source: plan.source))
     case .markdown:
-      showMarkdown(
-        plan, blocker: verdict?.blocker, places: await places(of: plan, in: source, cache: cache))
+      printer.printMarkdown(
+        blocker: verdict?.blocker, places: await places(of: plan, in: source, cache: cache))
     }
     warnings.print(as: output)
     noteUncommittedChanges()
@@ -279,74 +283,6 @@ struct PlanCommand: AsyncParsableCommand {
         "\(repository.path.prefix)\(origin.file):\(origin.start.line):\(origin.start.column)"
     }
   }
-
-  private func table(_ plan: ReconcilePlan, places: [String: String] = [:]) -> ChangeTable {
-    let retyped: Set<String> = Set(plan.changes.filter { $0.types != nil }.map(\.key))
-    return ChangeTable(
-      rows: plan.changes.map {
-        .init(
-          key: $0.key, old: $0.old, new: $0.new, place: places[$0.key], remark: $0.secret?.remark,
-          types: $0.types)
-      },
-      access: plan.access ?? [], resealed: (plan.resealed ?? []).filter { !retyped.contains($0) })
-  }
-
-  private func show(_ plan: ReconcilePlan) {
-    print("source \(plan.source): \(plan.head?.short ?? "nothing") → \(plan.tip.short)")
-    for commit in plan.commits {
-      let facts = commit.facts
-      let verdict = commit.findings.isEmpty ? "apply " : "refuse"
-      print(
-        "\(verdict)  \(facts.commit.short)  \(printableLine(facts.changeAuthor.name))  \(printableLine(facts.title))"
-      )
-      for finding in commit.findings { print("        \(Self.line(finding))") }
-    }
-    for key in plan.drifted { print("correct drift  \(printableLine(key))") }
-    for key in plan.leftDrifted { print("drifted (not corrected)  \(printableLine(key))") }
-    if let waiting = plan.waiting { print("on hold: \(printableLine(waiting))") }
-    for rollout in plan.rollouts ?? [] { PrintedRollout(rollout).printText() }
-    if let keys = plan.unstaged { print("not staged: \(printableLine(shortList(of: keys)))") }
-    table(plan).printText(color.style())
-  }
-
-  private static func line(_ finding: RefusalRecord.Finding) -> String {
-    printableLine(
-      "\(finding.file):\(finding.line):\(finding.column): \(finding.message) [\(finding.code)]")
-  }
-
-  private func showMarkdown(_ plan: ReconcilePlan, blocker: CommitFacts?, places: [String: String])
-  {
-    let refused = plan.commits.filter { !$0.findings.isEmpty }
-    print(PlanComment.heading(source: plan.source) + "\n")
-    if let waiting = plan.waiting {
-      print("⏸ on hold: \(ChangeTable.code(printableLine(waiting)))\n")
-    }
-    if let blocker, !refused.isEmpty {
-      print(
-        "⛔ The base is blocked by \(ChangeTable.code(printableLine(blocker.shortDescription))).\n")
-    }
-    for commit in refused {
-      print("❌ \(ChangeTable.code(commit.facts.commit.short)) would be refused:\n")
-      for finding in commit.findings {
-        print("- \(ChangeTable.code(Self.line(finding)))")
-        if let hint: String = finding.hint {
-          print("  - hint: \(ChangeTable.code(printableLine(hint)))")
-        }
-      }
-      print()
-    }
-    for rollout in plan.rollouts ?? [] { PrintedRollout(rollout).printMarkdown() }
-    if let keys = plan.unstaged {
-      print("Not staged: \(ChangeTable.code(printableLine(shortList(of: keys))))\n")
-    }
-    // A refused commit changes no keys, although it is meant to.
-    guard refused.isEmpty || !plan.changes.isEmpty || plan.access != nil else { return }
-    table(plan, places: places).printMarkdown()
-  }
-}
-
-extension ReconcilePlan.Change.Comparison {
-  fileprivate var remark: String { self == .unknown ? "not compared" : "\(rawValue) value" }
 }
 
 /// An empty store, for plans that are made without a cluster.

@@ -39,10 +39,16 @@ struct PrintedPlan: Encodable {
   var secretProblem: String?
   var rollouts: [PrintedRollout]?
   var unstaged: [String]?
+  /// The changes that the latest commit is meant to make, if it is refused.
+  var refused: DiffReport?
+  /// The reviews that the commits need, for people.
+  var reviews: [String]?
   /// The warnings that the change adds.
   var warnings: [JSONReport.Finding]
 
-  init(_ plan: ReconcilePlan, warnings: [Diagnostic]) {
+  init(_ plan: ReconcilePlan, refused: RefusedChanges?, warnings: [Diagnostic]) {
+    self.refused = refused.map { DiffReport($0.keys, $0.access) }
+    reviews = plan.reviews
     self.warnings = warnings.map(JSONReport.Finding.init)
     source = plan.source
     head = plan.head?.text

@@ -247,15 +247,6 @@ struct DiffCommand: AsyncParsableCommand {
   }
 
   private func table(_ diff: [VisibleChange], _ access: [AccessDifference]) -> ChangeTable {
-    ChangeTable(
-      rows: diff.map { change in
-        ChangeTable.Row(
-          key: change.key.text, old: change.old?.value, new: change.new?.value,
-          place: (change.new ?? change.old).map { item in
-            let origin = item.origin
-            return
-              "\(repository.path.prefix)\(origin.file):\(origin.start.line):\(origin.start.column)"
-          }, types: change.types)
-      }, access: access)
+    ChangeTable(diff, access, under: repository.path.prefix)
   }
 }

@@ -148,9 +148,9 @@ final class Workshop {
       clone: clone, context: "c", signers: TrustedSigners(), requiresSignatures: false,
       cache: cache,
       isGitHub: onGitHub, clock: clock
-    ).status(
+    ).result(
       of: clone.repository.resolve("topic"), titled: title, into: tip, given: source().facts()
-    ) { keyIDs }
+    ) { keyIDs }.status
     return "\(status.state): \(status.description)"
   }
 

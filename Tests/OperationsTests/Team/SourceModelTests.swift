@@ -18,8 +18,8 @@ import Testing
 /// 9. After a restore or a rebuild, the source is lagging until it has the values from before.
 /// 10. After every step, each commit's outcome agrees with `OutcomeOracle`.
 @Suite(.onSeparateThreads) struct SourceModelTests {
-  private static let first: Int = setting("MODEL_FIRST") ?? 1
-  private static let seeds: Int = setting("MODEL_SEEDS") ?? 6
+  static let first: Int = setting("MODEL_FIRST") ?? 1
+  static let seeds: Int = setting("MODEL_SEEDS") ?? 6
 
   static func setting(_ name: String) -> Int? {
     ProcessInfo.processInfo.environment[name].flatMap { Int($0) }

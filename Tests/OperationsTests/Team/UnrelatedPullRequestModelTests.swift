@@ -117,6 +117,6 @@ import Testing
     return try await MergeCheck(
       clone: clone, context: "c", signers: TrustedSigners(), requiresSignatures: false,
       cache: CompileCache().publishing(only: KeyFilter(source.entries)), clock: team.clock
-    ).status(of: clone.repository.resolve("topic"), into: tip, given: stored.facts())
+    ).result(of: clone.repository.resolve("topic"), into: tip, given: stored.facts()).status
   }
 }

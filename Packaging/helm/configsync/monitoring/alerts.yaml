@@ -174,6 +174,13 @@ groups:
         annotations:
           summary: A prefix that source {{ $labels.source }} should publish matches no key.
           description: Commit keys under it, or correct it with 'configsync source set'. 'configsync status' names it.
+      - alert: OwnerUnknown
+        expr: max by (cluster, namespace, source) (configsync_health_problems{cause="owner_unknown"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The Git provider does not resolve an owner of source {{ $labels.source }}.
+          description: Its reviews don't count. 'configsync status' names it, and the permission that the token may lack.
       - alert: SourceChangePending
         expr: max by (cluster, namespace, source) (configsync_health_problems{cause="source_change_pending"}) > 0
         for: 10m

@@ -50,7 +50,10 @@ struct MergeMethods: Sendable {
       let error: Diagnostic = try await errors(in: steps, after: live).first
     {
       found.append(.refused(.rebased, error))
-    } else if steps.count > 1, isBaseLive, case (let review, let tip) = try await adding(steps),
+    } else if steps.count > 1, isBaseLive,
+      // With accounts, the commits of a rebase share one revision.
+      try readSettings(repository.tree(of: live.commit))?.accounts.isEmpty != false,
+      case (let review, let tip) = try await adding(steps),
       let key: ConfigPath = try await review.draft(upTo: tip, after: live.commit)
     {
       found.append(.draft(key))

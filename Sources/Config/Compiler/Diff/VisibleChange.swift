@@ -16,16 +16,16 @@ extension KeySpaceDiff {
   ///   - diagnostics: those of both compilations.
   ///   - declassified: the check of the new side; nil if its commit allows plaintext.
   ///   - latest: the keys of a later commit, which may have sealed a value.
+  ///   - hidesNew: true if any new value may be a secret in plaintext.
   package func visible(
     given diagnostics: (old: [Diagnostic], new: [Diagnostic]), declassified: Declassification?,
-    latest: KeySpace? = nil, as relation: Redactor.Relation = .successive
+    latest: KeySpace? = nil, hidingNew hidesNew: Bool = false,
+    as relation: Redactor.Relation = .successive
   ) -> [VisibleChange] {
-    func values(_ side: (Change) -> KeySpace.Item?, exposed: Declassification?, found: [Diagnostic])
+    func values(_ side: (Change) -> KeySpace.Item?, exposed: Declassification?, isTainted: Bool)
       -> [Redactor.Value?]
     {
       let keys = Set(exposed?.changes.map(\.key) ?? [])
-      // A reference may have copied the plaintext of a SOPS file to any key.
-      let isTainted: Bool = found.hasPlaintextInSOPS
       return changes.map { change in
         side(change).map { item in
           if case .encrypted = Redactor.Value(stored: item.value) { return .masked(item.value) }
@@ -35,8 +35,11 @@ extension KeySpaceDiff {
         }
       }
     }
-    let old = values(\.old, exposed: Declassification(in: reversed), found: diagnostics.old)
-    let new = values(\.new, exposed: declassified, found: diagnostics.new)
+    // A reference may have copied the plaintext of a SOPS file to any key.
+    let old = values(
+      \.old, exposed: Declassification(in: reversed), isTainted: diagnostics.old.hasPlaintextInSOPS)
+    let new = values(
+      \.new, exposed: declassified, isTainted: hidesNew || diagnostics.new.hasPlaintextInSOPS)
     let shown: [[VisibleValue?]] = Redactor().redact(
       changes.indices.map { (Array(changes[$0].key.text.utf8), [old[$0], new[$0]]) }, as: relation)
     return zip(changes, shown).map { change, values in

@@ -6,6 +6,8 @@ struct Contributor: Sendable {
   var addresses: Set<MailAddress>
   /// The description in diagnostics.
   var name: String
+  /// Nil if the commit is unknown.
+  let commit: CommitID?
   /// The approval that diagnostics suggest; nil if the commit is unknown.
   var approval: Approval?
   /// True if the commit stands for the commits that it brings, as a merge does.
@@ -15,6 +17,7 @@ struct Contributor: Sendable {
 
   init(_ addresses: [String], of commit: CommitID?) {
     self.addresses = Set(addresses.map(MailAddress.init))
+    self.commit = commit
     approval = commit.map { .commit($0) }
     let names: [String] = self.addresses.filter { !$0.isEmpty }.sorted().map(\.text)
     name = names.isEmpty ? "an author without an email address" : names.joined(separator: ", ")

@@ -3,6 +3,19 @@ package import ConfigModel
 extension Settings {
   package var hasOwners: Bool { !owners.isEmpty }
 
+  /// The users and teams in `owners`.
+  package var accounts: Set<Account> { owners.accounts }
+
+  package func isOnCall(_ address: String) -> Bool { onCall.contains(MailAddress(address)) }
+
+  /// Returns the error for a name in `owners` that the reconciler can't use.
+  package func error(aboutOwner name: Account, _ cause: String) -> Diagnostic {
+    Diagnostic(
+      .ownerUnknown,
+      at: owners.entries.first { $0.owners.accounts.contains(name) }?.owners.span
+        ?? SourceSpan(file: Settings.fileName), "can't resolve the owner \(name): \(cause)")
+  }
+
   /// Sorted.
   package var onCallAddresses: [String] { onCall.sorted().map(\.text) }
 

@@ -44,7 +44,7 @@ public struct CommitHistory {
   private(set) var isMerge: Bool = false
   /// Returns the tree of the commit that is the given number of commits back; nil if there is none.
   /// `tree(1)` is the commit before the compiled one.
-  let tree: (Int) throws -> SourceTree?
+  package let tree: (Int) throws -> SourceTree?
   /// Returns the metadata of the same commit as `tree`; nil if it is unknown.
   private var facts: (Int) throws -> CommitFacts? = { _ in nil }
   /// The commits that were refused after `tree(1)`, newest first.
@@ -53,13 +53,17 @@ public struct CommitHistory {
   let isPublished: Bool
   /// True if the commit may delete any number of keys, because its message says so or because the
   /// source has not published any.
-  let allowsPrune: Bool
+  private(set) var allowsPrune: Bool
   /// True if the source has not published any keys, so that none can be deleted.
   let isFirst: Bool
   /// True if the commit is a rollback that is exempt from rules about the size or direction of a change.
   public var isExemptRollback: Bool = false
   /// True if a `RollbackSearch` has found that the commit only restores previously live values.
   package var restoresLiveValues: Bool = false
+  /// True if the commit's changes of services' bindings only undo earlier ones.
+  package var restoresBindings: Bool = false
+  /// True if people who are on call wrote all commits of the pull request, whoever its merge names as the author.
+  package var isProposedOnCall: Bool = false
   /// True if the commit says that it is a revert, and a `RollbackMatch` has confirmed that.
   package var isConfirmedRevert: Bool = false
   /// True if the commit is a rollback, or old history, and so needs no consent for a lost layer.
@@ -106,14 +110,19 @@ public struct CommitHistory {
     _ tree: @escaping (Int) throws -> SourceTree?
   ) {
     self.init(
-      by: signer?.addresses ?? [commit.author.email],
-      allowsPrune: isFirst || PruneStage.isAllowed(by: commit.trailers), isFirst: isFirst,
+      by: signer?.addresses ?? [commit.author.email], isFirst: isFirst,
       afterPublished: isPublished, tree)
     self.commit = commit.commit
     isMerge = commit.parents.count > 1
     self.carried = carried
     self.facts = facts
-    waivers = Waiver.all(in: commit.trailers)
+    consent(to: commit.trailers)
+  }
+
+  /// Takes the consents from some trailers.
+  package mutating func consent(to trailers: [CommitFacts.Trailer]) {
+    allowsPrune = isFirst || PruneStage.isAllowed(by: trailers)
+    waivers = Waiver.all(in: trailers)
     allowsPlaintext = waivers.contains(.plaintext)
   }
 

@@ -253,6 +253,14 @@ public struct FindingGuide: Sendable {
     Have an owner make the commit, or merge it with a merge commit. If it is already on the \
     branch, revert it, or have an owner push a commit with the trailer `Configsync-Approve: \
     FULL-COMMIT-ID`.
+    owner.review
+    A commit changes something that accounts own. Without the Git provider, this is a note that \
+    names the reviewers. The reconciler refuses the commit unless one of them approved its pull request.
+    Open a pull request, and have an owner approve it. If the commit is already on the branch, revert \
+    it, or have an owner approve a pull request with the trailer `Configsync-Approve: FULL-COMMIT-ID`.
+    owner.unknown
+    A commit adds an account or a team to `owners` that the reconciler can't find at the Git provider.
+    Correct the name, or give the reconciler's token the permission that the message names.
     prune.limit
     A commit deletes more keys than the previous commit's `prune` allows. In the working tree, \
     this is a warning.

@@ -161,7 +161,9 @@ extension [Diagnostic] {
       $0[$1.span.file, default: []].insert($1.span.start.line)
     }
     return filter { diagnostic in
-      if diagnostic.code.isExposedSecret || diagnostic.code == .ownerDenied { return true }
+      if diagnostic.code.isExposedSecret || [.ownerDenied, .ownerReview].contains(diagnostic.code) {
+        return true
+      }
       // A policy can put any value into its message, and a schema's error can quote a reference's copy.
       return ![.policyViolation, .policyInvalid].contains(diagnostic.code)
         && !diagnostic.code.rawValue.hasPrefix("schema.")

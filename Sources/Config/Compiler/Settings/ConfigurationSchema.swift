@@ -155,11 +155,11 @@ public enum ConfigurationSchema {
           "type": "array", "items": {"type": "string", "minLength": 1}
         },
         "owners": {
-          "description": "For each key prefix, the email addresses of the authors who may change it.",
+          "description": "For each key prefix, in which * matches one segment: the accounts and teams that review its changes, or the email addresses of those who may change it.",
           "type": "object",
           "additionalProperties": {
             "type": "array", "minItems": 1,
-            "items": {"type": "string", "pattern": "^[^@\\s<>,;]+@[^@\\s<>,;]+$"}
+            "items": {"type": "string", "pattern": "^[^@\s<>,;]*@[^@\s<>,;]+$"}
           }
         },
         "prune": {

@@ -132,12 +132,12 @@ extension SettingsReader {
     return found
   }
 
-  /// Reads `owners`: for each prefix of keys the addresses of the authors who may change them.
+  /// Reads `owners`: for each prefix of keys, the accounts or addresses that own them.
   mutating func readOwners(_ value: ConfigValue) {
     guard case .map(let members) = value.content else {
       return invalid(
-        value.span, "owners must be a map from prefixes to lists of email addresses",
-        hint: "for example '/production/payments/: [alice@example.com]'")
+        value.span, "owners must be a map from prefixes to lists of accounts or email addresses",
+        hint: "for example '/production/payments/: [\"@acme/payments\"]'")
     }
     guard members.count <= CompilerLimits.owners else {
       return invalid(value.span, "more than \(CompilerLimits.owners) prefixes have owners")
@@ -180,17 +180,27 @@ extension SettingsReader {
     guard case .sequence(let items) = member.value.content, !items.isEmpty else {
       return invalid(
         member.value.span,
-        "the owners of '\(member.key)' must be a non-empty list of email addresses")
+        "the owners of '\(member.key)' must be a non-empty list of accounts or email addresses")
     }
-    var people: Set<MailAddress> = []
+    var owners = Owners(prefix: prefix, span: member.keySpan)
     for item in items {
-      guard case .string(let address) = item.content, SettingsReader.isAddress(address) else {
-        invalid(item.span, "an owner must be an author's email address, such as alice@example.com")
-        continue
+      if case .string(let name) = item.content, let account = Account(name) {
+        owners.accounts.insert(account)
+      } else if case .string(let address) = item.content, SettingsReader.isAddress(address) {
+        owners.people.insert(MailAddress(address))
+      } else {
+        invalid(
+          item.span,
+          "an owner must be an account such as \"@alice\", a team such as \"@acme/platform\", or an email address"
+        )
       }
-      people.insert(MailAddress(address))
     }
-    if !settings.owners.add(Owners(prefix: prefix, span: member.keySpan, people: people)) {
+    if !owners.accounts.isEmpty, !owners.people.isEmpty {
+      invalid(
+        member.keySpan, "'\(member.key)' has both accounts and email addresses as owners",
+        hint: "use one kind: an address can be faked, which would bypass the review")
+    }
+    if !settings.owners.add(owners, at: prefix.folder) {
       invalid(member.keySpan, "'\(member.key)' already has owners")
     }
   }
@@ -206,11 +216,24 @@ extension SettingsReader {
   mutating func checkOwners() {
     let prefix = settings.prefix
     for (folder, owners) in settings.owners.entries
-    where !folder.overlaps(prefix) {
+    where OwnerTable.intersection(of: folder, and: prefix) == nil {
       invalid(
         owners.span,
         "'\(owners.prefix)' is outside this source's prefix '\(prefix)'",
         hint: "write the full key, including the source's prefix")
+    }
+    guard let first = settings.owners.entries.first(where: { !$0.owners.accounts.isEmpty }) else {
+      return
+    }
+    if settings.onCall.isEmpty {
+      invalid(
+        first.owners.span, "accounts in 'owners' need 'onCall', so that a rollback needs no review",
+        hint: "list the addresses of those who may roll back, as in 'onCall: [alice@example.com]'")
+    }
+    if settings.requiresSignatures {
+      invalid(
+        first.owners.span, "accounts in 'owners' can't be combined with 'signatures: required'",
+        hint: "name the owners by their email addresses, or require no signatures")
     }
   }
 }

@@ -97,8 +97,14 @@ public struct TreeReview: Sendable {
   private static func unusedOwners(in settings: Settings, given keys: KeySpace) -> [Diagnostic] {
     // A source with a filter doesn't see the keys that other entries cover.
     guard settings.only.isAll else { return [] }
-    return settings.owners.entries.compactMap { prefix, owners in
-      guard keys[prefix] == nil,
+    let entries: [(folder: ConfigPath, owners: Owners)] = settings.owners.entries
+    var unmatched = Set(entries.filter { OwnerTable.isPattern($0.folder) }.map(\.owners.prefix))
+    for (key, _) in keys.items {
+      guard !unmatched.isEmpty else { break }
+      unmatched.subtract(settings.owners.matches(key).map(\.prefix))
+    }
+    return entries.compactMap { prefix, owners in
+      guard !OwnerTable.isPattern(prefix) || unmatched.contains(owners.prefix), keys[prefix] == nil,
         keys.items.first(from: prefix.appending(""))?.key.isInside(prefix) != true,
         prefix != prefix.top, !settings.delegated.covers(prefix)
       else { return nil }
@@ -106,7 +112,7 @@ public struct TreeReview: Sendable {
         .configUnused, .warning, at: owners.span,
         "'\(owners.prefix)' covers no key, so its owners protect nothing yet",
         hint: owners.prefix.text.contains("*")
-          ? "an entry is a prefix, not a pattern: list each prefix"
+          ? "'*' stands for exactly one whole segment"
           : "write the start of a key in full, including the source's prefix")
     }
   }

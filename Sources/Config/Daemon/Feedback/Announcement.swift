@@ -123,6 +123,7 @@ extension SourceEvent {
       case .suspended: "waits: suspended \(message)"
       case .frozen: "waits: changes are frozen \(message)"
       case .stopped: "stopped: \(message)"
+      case .refused where findings.hasErrors: findings.filter { $0.severity == .error }.statusText
       default: message
       }
     return (CommitStatus(state, context: context, description: description), commit)

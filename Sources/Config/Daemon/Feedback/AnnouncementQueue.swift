@@ -154,6 +154,11 @@ final class AnnouncementQueue: Sendable {
   private func send(_ announcement: Announcement) async throws -> RequestSender.Outcome {
     let request: OutgoingRequest
     do {
+      if case .status(let status, let commit) = announcement.content,
+        let outcome = try await destination.setInMergeRequests(status, of: commit)
+      {
+        return outcome
+      }
       request = try await destination.request(for: announcement.content, now: now())
     } catch {
       try Task.checkCancellation()

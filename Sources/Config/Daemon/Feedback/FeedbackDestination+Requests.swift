@@ -1,6 +1,22 @@
 import GitSource
+import RecordModel
 
 extension FeedbackDestination {
+  /// Time limit of a request for reviews. A rollback that is pushed meanwhile waits for it.
+  private static let reviewDeadline: Duration = .seconds(10)
+
+  /// Returns a client of the Git provider for the reviews or the teams of a source.
+  ///
+  /// - Precondition: the destination gets statuses.
+  func reviewClient(for purpose: GitHubApp.Purpose) async throws -> ForgeClient {
+    guard case .status(let api, _) = address else { preconditionFailure("it is no Git provider") }
+    var scoped: FeedbackDestination = self
+    scoped.githubApp = githubApp?.scoped(to: purpose)
+    return ForgeClient(
+      api, token: try await scoped.token(),
+      by: try RequestSender(authorities: authoritiesFile, deadline: Self.reviewDeadline))
+  }
+
   /// Returns the API token of a Git provider or a dashboard.
   package func token() async throws -> String {
     if let githubApp, case .status(let repository, _) = address {
@@ -22,6 +38,16 @@ extension FeedbackDestination {
     githubApp = credentials.githubApp?.scoped(
       to: pullRequests == .none ? .statuses : .statusesOfPullRequests)
     authoritiesFile = authoritiesFile ?? credentials.authoritiesFile
+  }
+
+  /// Returns nil unless the followed branch is itself proposed for a merge at GitLab, which decides where its status goes.
+  func setInMergeRequests(_ status: CommitStatus, of commit: CommitID) async throws
+    -> RequestSender.Outcome?
+  {
+    guard case .status(let api, _) = address, api.kind == .gitlab else { return nil }
+    let forge = ForgeClient(
+      api, token: try await token(), by: try RequestSender(authorities: authoritiesFile))
+    return try await forge.setInMergeRequests(status, ofFollowed: commit)
   }
 
   /// Returns the request that delivers an announcement, with the current credentials.

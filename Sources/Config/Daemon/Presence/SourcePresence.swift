@@ -16,6 +16,8 @@ final class SourcePresence: Sendable {
     var hasRefusal: Bool = false
     /// The destinations of the source's statuses and events.
     var destinations: [DeliveryHealth] = []
+    /// See `PresenceRecord.unknownOwners`.
+    var unknownOwners: [String] = []
   }
 
   /// Yields whenever the record may have changed.
@@ -92,6 +94,7 @@ extension SourcePresence.State {
   var record: PresenceRecord {
     var record: PresenceRecord = condition.record(instance: EtcdSourceLease.processName)
     record.certificateExpiry = certificateExpiry
+    record.unknownOwners = unknownOwners.isEmpty ? nil : unknownOwners
     let failures: [FailingDestination] = failingDestinations.compactMap(\.failure)
     let ordered: [FailingDestination] =
       failures.filter(\.getsStatuses) + failures.filter { !$0.getsStatuses }

@@ -9,6 +9,15 @@ import RecordModel
 /// The pull request is validated as one merge commit by someone who owns nothing, so its earlier
 /// commits can't change the rules for its later ones. The check opens no secret and writes nothing.
 struct MergeCheck: Sendable {
+  struct Result: Sendable {
+    /// The status once the pull request has its reviews.
+    let status: CommitStatus
+    /// True if a name or an approval at the Git provider could end the failure.
+    var dependsOnProvider: Bool = false
+    /// Nil unless the pull request is valid, and needs a review.
+    var review: (needs: [ReviewNeed], change: ReviewedChange)?
+  }
+
   let clone: BranchClone
   let context: String
   let signers: TrustedSigners
@@ -19,23 +28,24 @@ struct MergeCheck: Sendable {
   /// See `PullRequestFacts.keepsSingleMessage`.
   var isGitHub: Bool = false
   var clock: ReconcilerClock = .system
+  var reviews: Reviews = .presumed
 
-  /// Returns the status for the head of a pull request.
+  /// Validates the head of a pull request.
   ///
   /// - Parameters:
   ///   - tip: the latest commit of the target branch.
   ///   - facts: the store's knowledge of the source; nil if it has none.
   ///   - keyIDs: returns the IDs of the source's sealing keys, or nil if they are unknown. It is only called for a new sealed value.
   /// - Throws: an error if the result can't be determined.
-  func status(
+  func result(
     of head: CommitID, titled title: String? = nil, into tip: CommitID, given facts: SourceFacts?,
     keyIDs: () async -> Set<UInt64>? = { nil }
-  ) async throws -> CommitStatus {
+  ) async throws -> Result {
     let repository: GitRepository = clone.repository
     var request = PullRequestFacts(head: head, title: title)
     request.keepsSingleMessage = isGitHub
     guard let result = try repository.trialMerge(of: head, into: tip, titled: request.title) else {
-      return status(.failure, "conflicts with the base branch")
+      return Result(status: status(.failure, "conflicts with the base branch"))
     }
     var source = GitConfigSource(repository, trusting: signers)
     source.trialCommits = [result]
@@ -43,25 +53,22 @@ struct MergeCheck: Sendable {
       source: source, result: result, head: head, target: tip, request: request)
     let isUnchanged: Bool = try repository.changes(from: tip, to: result).isEmpty
     if let directory: String = source.directory, try !repository.tree(of: result).hasSettings {
-      return isUnchanged
-        ? status(.success, "no changes in \(directory)")
-        : status(.failure, "\(directory)/configsync.yaml is missing")
+      return Result(
+        status: isUnchanged
+          ? status(.success, "no changes in \(directory)")
+          : status(.failure, "\(directory)/configsync.yaml is missing"))
     }
-    let review = CommitReview(
+    var review = CommitReview(
       of: source,
       as: SourceView(
         facts: facts, requiresSignatures: requiresSignatures, clock: clock, cache: cache))
+    if facts?.live != nil { review.reviews = reviews }
     let verdict = try await MergeVerdict(of: merge, on: facts?.live, by: review)
-    if verdict.isUnrelated, isUnchanged, let directory: String = source.directory {
-      return status(.success, "no changes in \(directory)")
-    }
-    if verdict.isUnrelated, !cache.only.isAll, !verdict.compilation.diagnostics.hasErrors {
-      return status(.success, "no changes to this source's keys or rules")
-    }
-    if verdict.isUnrelated, verdict.compilation.keySpace == nil,
-      !verdict.compilation.diagnostics.hasErrors
+    if verdict.isUnrelated,
+      let text: String = dismissal(
+        of: verdict.compilation, in: isUnchanged ? source.directory : nil)
     {
-      return status(.success, "no changes to the configuration")
+      return Result(status: status(.success, text))
     }
     var errors: [Diagnostic] = verdict.errorsBesideSignatures
     if errors.isEmpty, let old: KeySpace = try keys(of: tip),
@@ -72,10 +79,28 @@ struct MergeCheck: Sendable {
     }
     // The signature depends on the real merge commit, which doesn't exist yet.
     let ruling: Settings? = readSettings(try repository.tree(of: facts?.live?.commit ?? tip))
-    return status(
-      of: verdict, errors: errors.map(repository.directory.qualified),
-      needsSignature: requiresSignatures || ruling?.requiresSignatures == true
-        || verdict.compilation.diagnostics.hasErrors)
+    var found = Result(
+      status: status(
+        of: verdict, errors: errors.map(repository.directory.qualified),
+        needsSignature: requiresSignatures || ruling?.requiresSignatures == true
+          || verdict.compilation.diagnostics.hasErrors))
+    found.dependsOnProvider = errors.contains { [.ownerUnknown, .ownerReview].contains($0.code) }
+    if errors.isEmpty, case let needs = verdict.compilation.reviewNeeds, !needs.isEmpty {
+      found.review = (
+        needs, ReviewedChange(from: tip, to: result, in: repository, mirror: clone.mirror)
+      )
+    }
+    return found
+  }
+
+  /// Returns the status of an unrelated pull request; nil if it gets an ordinary one.
+  ///
+  /// - Parameter directory: the source's directory, if the pull request changes nothing in it.
+  private func dismissal(of compilation: Compilation, in directory: String?) -> String? {
+    if let directory { return "no changes in \(directory)" }
+    guard !compilation.diagnostics.hasErrors else { return nil }
+    if !cache.only.isAll { return "no changes to this source's keys or rules" }
+    return compilation.keySpace == nil ? "no changes to the configuration" : nil
   }
 
   /// Returns the freeze that the settings of a commit declare for now, for any source.
@@ -110,11 +135,21 @@ struct MergeCheck: Sendable {
         .failure,
         start + "it was rejected or failed its rollout, and must be reverted or fixed first")
     }
-    let place: String = "\(first.span.file):\(first.span.start.line):\(first.span.start.column)"
-    return status(.failure, "\(start)\(place): \(first.message)\(countOfOthers(in: errors))")
+    return status(.failure, start + errors.statusText)
   }
 
   private func status(_ state: CommitStatus.State, _ description: String) -> CommitStatus {
     CommitStatus(state, context: context, description: description)
+  }
+}
+
+extension [Diagnostic] {
+  /// Describes some errors for a commit status. The cause comes first, because providers cut the text.
+  ///
+  /// - Precondition: there is an error.
+  var statusText: String {
+    let span: SourceSpan = self[0].span
+    return
+      "\(self[0].message) (\(span.file):\(span.start.line):\(span.start.column))\(countOfOthers(in: self))"
   }
 }

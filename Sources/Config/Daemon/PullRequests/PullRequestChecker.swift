@@ -39,10 +39,12 @@ actor PullRequestChecker {
 
   private struct Entry {
     var base: Base
+    var result: MergeCheck.Result
+    /// The status of `result`, or that it waits for a review.
     var status: CommitStatus
     var validatedAt: ContinuousClock.Instant
-    /// True if the status may change without a new commit, because a key may be added.
-    var dependsOnKeys: Bool
+    /// True if the status may change without a new commit, because a key or a team may be added.
+    var mayRecover: Bool
     /// The status that the provider has.
     var delivered: CommitStatus?
     /// The time at which the provider last rejected the status.
@@ -62,6 +64,8 @@ actor PullRequestChecker {
   private let secrets: SecretSettings
   private let directory: String
   private let logger: Logger
+  private let reviewCache: ReviewCache
+  private let reviews: OpenReviews = .init()
   private var check: MergeCheck?
   /// The results for the heads of the open pull requests.
   private var entries: [CommitID: Entry] = [:]
@@ -111,6 +115,7 @@ actor PullRequestChecker {
     self.signers = signers
     presence = running.figures.presence
     secrets = running.secrets
+    reviewCache = running.reviewCache
     self.directory = directory
     self.list = list
     self.logger = logger
@@ -167,7 +172,7 @@ actor PullRequestChecker {
       entries = [:]
       return true
     }
-    let check: MergeCheck = try openCheck()
+    var check: MergeCheck = try openCheck()
     let branch: String = try await check.clone.branch(named: source.branch)
     let requests: [OpenPullRequest] = open.filter { $0.base == branch }
     // The store is read first, so that the fetch includes its commit.
@@ -179,26 +184,49 @@ actor PullRequestChecker {
     var base = Base(
       tip: try await check.clone.fetch(following: source.branch).tip, facts: facts)
     base.freeze = facts?.live.flatMap { check.freeze(declaredBy: $0.commit) }
-    let heads = try await heads(of: requests, into: branch, in: check.clone)
+    let provider: ReviewProvider = provider(in: check.clone, of: branch, at: base.tip)
+    check.reviews = .from(provider)
+    // GitLab accepts no status for a fork's commit.
+    let heads: [ProposedHead] = ProposedHead.all(
+      of: requests, into: branch, tips: try await check.clone.branchTips(),
+      includingForks: destination.pullRequests == .all && address.kind != .gitlab)
     let current: Set<CommitID> = Set(heads.map(\.commit))
     entries = entries.filter { current.contains($0.key) }
+    await reviews.keep(requests, heads: current)
     var budget: Int = Limits.validationsPerRound
     // Heads without a status come first, so that a busy branch can't starve them.
     for head in heads.filter({ entries[$0.commit] == nil })
       + heads.filter({ entries[$0.commit] != nil })
     {
-      base.title = requests.first { $0.head == head.commit }?.title
+      base.title = head.own.first?.title
       if needsValidation(head.commit, on: base) {
         guard budget > 0 else { return false }
         budget -= 1
-        try await validate(head.commit, from: head.fork, on: base, with: check) { [secrets] in
+        try await validate(head, on: base, with: check) { [secrets] in
           await secrets.keyIDs(of: name, beside: client)
         }
       }
-      let numbers: [Int] = requests.filter { $0.head == head.commit }.map(\.number)
-      try await deliver(head.commit, of: numbers, to: forge, with: check)
+      guard let result: MergeCheck.Result = entries[head.commit]?.result else { continue }
+      let status: CommitStatus = try await reviews.status(
+        of: head.commit, in: head.requests, after: result, asking: forge, provider)
+      if entries[head.commit]?.status != status {
+        entries[head.commit]?.status = status
+        entries[head.commit]?.pipelineRetry = nil
+      }
+      try await deliver(head.commit, of: head.own.map(\.number), to: forge, with: check)
     }
     return true
+  }
+
+  private func provider(in clone: BranchClone, of branch: String, at tip: CommitID)
+    -> ReviewProvider
+  {
+    var provider = ReviewProvider(
+      ProviderReviews(
+        of: clone.repository, mirror: clone.mirror, following: branch, tip: { tip },
+        connect: destination.reviewClient), cache: reviewCache, clock: .system)
+    provider.branchTip = tip
+    return provider
   }
 
   private func openCheck() throws -> MergeCheck {
@@ -214,47 +242,31 @@ actor PullRequestChecker {
     return opened
   }
 
-  /// Returns the commits that need a status, each with its pull request if no branch has it.
-  private func heads(
-    of requests: [OpenPullRequest], into branch: String, in clone: BranchClone
-  ) async throws -> [(commit: CommitID, fork: OpenPullRequest?)] {
-    let tips: [(name: String, commit: CommitID)] = try await clone.branchTips()
-    let pushed: Set<CommitID> = Set(tips.map(\.commit))
-    // GitHub's merge queue waits for the same required checks, on commits of its own.
-    var heads: [(commit: CommitID, fork: OpenPullRequest?)] =
-      tips.filter { $0.name.hasPrefix("gh-readonly-queue/\(branch)/pr-") }.map { ($0.commit, nil) }
-    for request in requests {
-      if pushed.contains(request.head) {
-        heads.append((request.head, nil))
-      } else if destination.pullRequests == .all, address.kind != .gitlab {
-        // GitLab accepts no status for a fork's commit.
-        heads.append((request.head, request))
-      }
-    }
-    return heads
-  }
-
   private func needsValidation(_ head: CommitID, on base: Base) -> Bool {
     guard let entry: Entry = entries[head], entry.base == base else { return true }
-    let mayRecover: Bool =
-      entry.status.state == .error || entry.status.state == .failure && entry.dependsOnKeys
-    return mayRecover && .now > entry.validatedAt + Limits.retryDelay
+    return entry.mayRecover && .now > entry.validatedAt + Limits.retryDelay
   }
 
   private func validate(
-    _ head: CommitID, from fork: OpenPullRequest?, on base: Base, with check: MergeCheck,
+    _ proposed: ProposedHead, on base: Base, with check: MergeCheck,
     keyIDs: () async -> Set<UInt64>?
   ) async throws {
-    var status: CommitStatus
+    let head: CommitID = proposed.commit
+    let repository: GitRepository = check.clone.repository
+    var result: MergeCheck.Result
     var dependsOnKeys: Bool = false
     do {
-      if let fork {
-        try await check.clone.fetchHead(of: fork)
+      if proposed.isInFork {
+        try await check.clone.fetchHead(of: proposed.requests[0])
         // The provider updates the reference some time after a push.
-        guard try check.clone.repository.holds(head) else { return }
+        guard try repository.holds(head) else { return }
       }
-      status = try await check.status(
-        of: head, titled: base.title, into: base.tip, given: base.facts
+      // The earlier entries of a merge queue have their own reviews and statuses.
+      let target: CommitID? = try proposed.queueBase.flatMap { queued in
+        try repository.holds(queued) && repository.isAncestor(base.tip, of: queued) ? queued : nil
+      }
+      result = try await check.result(
+        of: head, titled: base.title, into: target ?? base.tip, given: base.facts
       ) {
         dependsOnKeys = true
         return await keyIDs()
@@ -262,18 +274,22 @@ actor PullRequestChecker {
     } catch {
       try Task.checkCancellation()
       // The error may name files of this machine, and the status may be public.
-      status = CommitStatus(
-        .error, context: context, description: "can't be validated; see the reconciler's log")
-      if entries[head]?.status != status {
+      result = MergeCheck.Result(
+        status: CommitStatus(
+          .error, context: context, description: "can't be validated; see the reconciler's log"))
+      if entries[head]?.status != result.status {
         logger.warning(
           "can't validate a pull request", metadata: ["commit": "\(head)", "error": "\(error)"])
       }
     }
+    let state: CommitStatus.State = result.status.state
     let previous: Entry? = entries[head]
+    await reviews.forget(head)
     entries[head] = Entry(
-      base: base, status: status, validatedAt: .now, dependsOnKeys: dependsOnKeys,
-      delivered: previous?.delivered,
-      pipelineRetry: previous?.status == status ? previous?.pipelineRetry : nil)
+      base: base, result: result, status: previous?.status ?? result.status, validatedAt: .now,
+      mayRecover: state == .error
+        || state == .failure && (dependsOnKeys || result.dependsOnProvider),
+      delivered: previous?.delivered, pipelineRetry: previous?.pipelineRetry)
   }
 
   /// Sends a status unless the provider has it.

@@ -172,7 +172,15 @@ public struct StatusAddress: Hashable, Sendable {
   public func request(
     _ status: CommitStatus, of commit: CommitID, token: String
   ) -> OutgoingRequest {
-    request(status, of: commit, inPipeline: nil, token: token)
+    request(lasting(status), of: commit, inPipeline: nil, token: token)
+  }
+
+  /// GitLab can't update the description of a pending status, so that of a waiting commit must stay true.
+  func lasting(_ status: CommitStatus) -> CommitStatus {
+    guard kind == .gitlab, status.state == .pending else { return status }
+    return CommitStatus(
+      .pending, context: status.context,
+      description: "not live yet; 'configsync status' shows what it waits for")
   }
 
   /// Returns the request that sets a status, at GitLab in the given pipeline of the commit.
@@ -189,24 +197,20 @@ public struct StatusAddress: Hashable, Sendable {
   }
 
   private func description(of status: CommitStatus) -> String {
-    switch kind {
-    case .github:
-      // GitHub rejects characters beyond the Basic Multilingual Plane, such as most emoji.
-      String(
-        String.UnicodeScalarView(
-          status.description.unicodeScalars.map { $0.value > 0xffff ? "\u{fffd}" : $0 }))
-    case .gitlab where status.state == .pending:
-      // GitLab can't update the description of a pending status, so it must stay true.
-      "not live yet; 'configsync status' shows what it waits for"
-    default: status.description
-    }
+    guard kind == .github else { return status.description }
+    // GitHub rejects characters beyond the Basic Multilingual Plane, such as most emoji.
+    return String(
+      String.UnicodeScalarView(
+        status.description.unicodeScalars.map { $0.value > 0xffff ? "\u{fffd}" : $0 }))
   }
 
-  /// Returns a request for a path below the repository in the API.
+  /// Returns a request for a path below the repository in the API, or for a path that starts with a
+  /// slash below the API itself.
   func request(_ path: String, _ members: [String: String]?, token: String) -> OutgoingRequest {
     let project: String = repository.split(separator: "/").joined(separator: "%2F")
     let root: String = kind == .gitlab ? "projects/\(project)" : "repos/\(repository)"
-    return request(url: "\(api)/\(root)/\(path)", members, token: token)
+    let rest: String = path.hasPrefix("/") ? path : "/" + root + (path.isEmpty ? "" : "/" + path)
+    return request(url: api + rest, members, token: token)
   }
 
   /// Returns a request with the provider's headers for a URL of its API.
@@ -266,9 +270,12 @@ public struct OutgoingError: Error, Hashable, CustomStringConvertible {
   public let description: String
   /// See `RequestSender.Outcome.denied`.
   let isDenial: Bool
+  /// True if a GitHub App was not granted a permission.
+  package let lacksPermission: Bool
 
-  init(_ description: String, isDenial: Bool = false) {
+  init(_ description: String, isDenial: Bool = false, lacksPermission: Bool = false) {
     self.description = description
     self.isDenial = isDenial
+    self.lacksPermission = lacksPermission
   }
 }

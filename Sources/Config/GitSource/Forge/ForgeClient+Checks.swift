@@ -1,4 +1,5 @@
 package import ConfigModel
+package import Foundation
 
 /// An open pull request, as the Git provider lists it.
 package struct OpenPullRequest: Hashable, Sendable {
@@ -12,59 +13,34 @@ package struct OpenPullRequest: Hashable, Sendable {
   package var branch: String?
   package var url: String?
   package var title: String?
+  package var opener: Account?
+  /// The time of its last change, such as a push or a review.
+  package var updatedAt: Date?
 }
 
 extension ForgeClient {
-  struct Listed: Decodable {
-    struct End: Decodable {
-      var ref: String?
-      var sha: String?
-    }
-
-    enum CodingKeys: String, CodingKey {
-      case id, number, base, head, iid, sha, title
-      case targetBranch = "target_branch"
-      case sourceBranch = "source_branch"
-      case page = "html_url"
-      case gitLabPage = "web_url"
-    }
-
-    var id: Int64
-    var title: String?
-    // GitHub and Gitea:
-    var number: Int?
-    var base: End?
-    var head: End?
-    var page: String?
-    // GitLab:
-    var iid: Int?
-    var targetBranch: String?
-    var sourceBranch: String?
-    var gitLabPage: String?
-    var sha: String?
-  }
-
   /// Returns the open pull requests, newest first.
   package func openPullRequests() async throws -> [OpenPullRequest] {
-    var pages: [Int: Page<Listed>] = [:]
+    var pages: [Int: Page<ProviderPullRequest>] = [:]
     return try await openPullRequests(updating: &pages)
   }
 
-  func openPullRequests(updating pages: inout [Int: Page<Listed>]) async throws -> [OpenPullRequest]
+  func openPullRequests(updating pages: inout [Int: Page<ProviderPullRequest>]) async throws
+    -> [OpenPullRequest]
   {
     let isGitLab: Bool = address.kind == .gitlab
-    let listed: [Listed] = try await items(
+    let listed: [ProviderPullRequest] = try await items(
       in: isGitLab ? "merge_requests?state=opened" : "pulls?state=open", identifiedBy: \.id,
       known: pages, remember: { pages[$0] = $1 })
     return listed.compactMap { item -> OpenPullRequest? in
-      guard let number = item.iid ?? item.number, let base = item.targetBranch ?? item.base?.ref,
+      guard let number = item.iid ?? item.number, let base = item.target,
         let head = CommitID(item.sha ?? item.head?.sha ?? "")
       else { return nil }
       return OpenPullRequest(
         number: number, base: base, head: head,
         reference: "refs/\(isGitLab ? "merge-requests" : "pull")/\(number)/head",
         branch: item.sourceBranch ?? item.head?.ref, url: item.gitLabPage ?? item.page,
-        title: item.title)
+        title: item.title, opener: item.opener, updatedAt: item.updatedAt?.date)
     }.sorted { $0.number > $1.number }
   }
 }

@@ -59,6 +59,23 @@ extension ForgeClient {
     return isComplete ? .delivered : nil
   }
 
+  /// Sets the status of a commit of the followed branch, if that is the head of open merge requests.
+  ///
+  /// - Returns: nil if it is not. Without a pipeline to join, the status counts as delivered.
+  package func setInMergeRequests(_ status: CommitStatus, ofFollowed commit: CommitID) async throws
+    -> RequestSender.Outcome?
+  {
+    let numbers: [Int]
+    do {
+      numbers = try await openPullRequests().filter { $0.head == commit }.map(\.number)
+    } catch let refusal as ForgeRefusal where refusal.status == 403 && refusal.isDenial {
+      // The project has disabled merge requests.
+      return nil
+    }
+    guard !numbers.isEmpty else { return nil }
+    return try await set(address.lasting(status), of: commit, inPullRequests: numbers) ?? .delivered
+  }
+
   /// Returns the head pipeline of a merge request, unless it tests another commit than `head`.
   private func headPipeline(of number: Int, testing head: CommitID) async throws
     -> (id: Int64, commit: CommitID)?

@@ -1,3 +1,4 @@
+package import ConfigModel
 import Foundation
 import OutboundHTTP
 
@@ -8,7 +9,7 @@ public struct ForgeClient: Sendable {
   /// The items that a page is asked to have. Gitea allows no more by default.
   private static let pageSize: Int = 50
 
-  let address: StatusAddress
+  package let address: StatusAddress
   let token: String
   let sender: RequestSender
 
@@ -16,18 +17,12 @@ public struct ForgeClient: Sendable {
     (self.address, self.token, self.sender) = (address, token, sender)
   }
 
-  /// Opens a pull request, and returns the address of its page.
-  public func openPullRequest(from branch: String, into base: String, title: String, text: String)
-    async throws -> String
-  {
-    struct Opened: Decodable {
-      var ofGitLab: String?
-      var ofOthers: String?
-      enum CodingKeys: String, CodingKey {
-        case ofGitLab = "web_url"
-        case ofOthers = "html_url"
-      }
-    }
+  /// Opens a pull request, and asks some users and teams for a review.
+  ///
+  /// - Returns: the address of its page, and the reason if the review could not be requested.
+  package func openPullRequest(
+    from branch: String, into base: String, title: String, text: String, reviewers: [Account] = []
+  ) async throws -> (url: String, problem: String?) {
     let (path, body) =
       address.kind == .gitlab
       ? (
@@ -35,11 +30,16 @@ public struct ForgeClient: Sendable {
         ["source_branch": branch, "target_branch": base, "title": title, "description": text]
       )
       : ("pulls", ["head": branch, "base": base, "title": title, "body": text])
-    let opened: Opened = try await call("POST", path, body)
-    guard let url = opened.ofGitLab ?? opened.ofOthers else {
+    let opened: ProviderPullRequest = try await call("POST", path, body)
+    guard let url = opened.gitLabPage ?? opened.page else {
       throw OutgoingError("the Git provider's response has no pull request URL")
     }
-    return url
+    do {
+      try await requestReview(of: opened, from: reviewers)
+      return (url, nil)
+    } catch {
+      return (url, "can't request the review: \(error)")
+    }
   }
 
   /// A page of a list, with the tag that makes the next request for it conditional.
@@ -54,15 +54,15 @@ public struct ForgeClient: Sendable {
   /// - Parameters:
   ///   - known: pages of an earlier call, by number. GitHub doesn't count requests for unchanged ones.
   ///   - remember: receives each page and its number.
-  func items<Item>(
-    in list: String, identifiedBy id: (Item) -> Int64,
+  func items<Item, ID: Hashable>(
+    in list: String, identifiedBy id: (Item) -> ID,
     where isWanted: (Item) -> Bool = { _ in true }, known: [Int: Page<Item>] = [:],
     remember: (Int, Page<Item>) -> Void = { _, _ in }
   ) async throws -> [Item] {
     let size: Int = ForgeClient.pageSize
     let query: String =
       (list.contains("?") ? "&" : "?") + (address.kind == .gitea ? "limit" : "per_page")
-    var seen: Set<Int64> = []
+    var seen: Set<ID> = []
     var wanted: [Item] = []
     for number in 1...ForgeClient.pageLimit {
       let page: Page<Item> = try await page(

@@ -11,6 +11,8 @@ public struct GitHubApp: Hashable, Sendable {
     case fetching
     case statuses
     case statusesOfPullRequests
+    case reviews
+    case teams
     case pushing
     case openingPullRequests
 
@@ -19,6 +21,8 @@ public struct GitHubApp: Hashable, Sendable {
       case .fetching: ["contents": "read"]
       case .statuses: ["statuses": "write"]
       case .statusesOfPullRequests: ["statuses": "write", "pull_requests": "read"]
+      case .reviews: ["pull_requests": "read"]
+      case .teams: ["members": "read"]
       case .pushing: ["contents": "write"]
       case .openingPullRequests: ["contents": "read", "pull_requests": "write"]
       }
@@ -117,7 +121,7 @@ public struct GitHubApp: Hashable, Sendable {
     } catch let refusal as ForgeRefusal {
       throw OutgoingError(
         "can't get a token for the GitHub App: \(cause(of: refusal, for: repository.repository))",
-        isDenial: refusal.isDenial)
+        isDenial: refusal.isDenial, lacksPermission: refusal.status == 422)
     }
   }
 

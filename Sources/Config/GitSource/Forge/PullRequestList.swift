@@ -6,7 +6,7 @@ package actor PullRequestList {
     package let startedAt: ContinuousClock.Instant
   }
 
-  private var pages: [Int: ForgeClient.Page<ForgeClient.Listed>] = [:]
+  private var pages: [Int: ForgeClient.Page<ProviderPullRequest>] = [:]
   private var latest:
     (startedAt: ContinuousClock.Instant, task: Task<[OpenPullRequest], any Error>)?
   private var resumesAt: ContinuousClock.Instant = .now
@@ -39,7 +39,7 @@ package actor PullRequestList {
   }
 
   private func read(from client: ForgeClient) async throws -> [OpenPullRequest] {
-    var updated: [Int: ForgeClient.Page<ForgeClient.Listed>] = pages
+    var updated: [Int: ForgeClient.Page<ProviderPullRequest>] = pages
     defer { pages = updated }
     do {
       return try await client.openPullRequests(updating: &updated)

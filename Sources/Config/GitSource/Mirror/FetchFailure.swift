@@ -91,7 +91,9 @@ enum FetchFailure {
         }
       )
     }
-    if lines.contains(where: { $0.contains("couldn't find remote ref") }) {
+    if lines.contains(where: {
+      $0.contains("couldn't find remote ref") || $0.contains("not our ref")
+    }) {
       return .remoteLacks(name: names.joined(separator: ", "), host: remote.host)
     }
     // A password is sent as a header, so Git responds to its rejection by asking for a user name.

@@ -290,6 +290,20 @@ public actor GitMirror {
     return true
   }
 
+  /// Fetches a commit that the followed branch may lack. The served commit stays the same.
+  ///
+  /// - Returns: false if the remote doesn't have it.
+  package func fetch(commit: CommitID) async throws -> Bool {
+    await pauseTidying()
+    try removeLeftovers()
+    do {
+      try await fetch([commit.text], [], into: repository)
+      return true
+    } catch GitError.remoteLacks {
+      return false
+    }
+  }
+
   /// Fetches into `incoming`, and returns its commit, which is not served yet.
   private func fetch(with options: [String], into target: GitRepository) async throws -> CommitID {
     switch revision {

@@ -14,7 +14,7 @@ package final class BranchClone: Sendable {
   package let repository: GitRepository
   let url: String
   /// The holder of the credentials; nil if Git uses the user's own configuration.
-  private let mirror: GitMirror?
+  package let mirror: GitMirror?
   private let integrity = Mutex(IntegritySchedule())
 
   /// - Parameter credentials: nil for those of the user's own Git configuration.

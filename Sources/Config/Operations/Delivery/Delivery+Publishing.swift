@@ -109,7 +109,10 @@ extension Delivery {
     let text: String = [facts.body, plan.approval?.markdown(for: draft.branch)].compactMap(\.self)
       .joined(separator: "\n\n")
     do {
-      return .proposed(url: try await draft.open(at: client.get(), text: text), isNew: true)
+      let (url, problem) = try await draft.open(
+        at: client.get(), text: text, review: plan.approval?.review)
+      if let problem { tell("warning: " + problem) }
+      return .proposed(url: url, isNew: true)
     } catch {
       throw OperationError(
         .unknown,

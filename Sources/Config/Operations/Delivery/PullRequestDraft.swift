@@ -37,13 +37,15 @@ package struct PullRequestDraft: Sendable {
     return Duplicate(url: url, warning: ProposalBranch.isUntouched(open) ? nil : warning)
   }
 
-  /// Returns the URL of the new pull request.
+  /// Returns the URL of the new pull request, and the reason if its review could not be requested.
   ///
   /// - Parameters:
   ///   - remark: at most 60 bytes for the end of the title.
   ///   - text: the description; nil for the body of the commit's message.
-  package func open(at provider: ForgeClient, remark: String = "", text: String? = nil) async throws
-    -> String
+  package func open(
+    at provider: ForgeClient, remark: String = "", text: String? = nil, review: ReviewRequest?
+  ) async throws
+    -> (url: String, problem: String?)
   {
     let subject: String = commit.subject
     let end: String.Index = subject.firstRange(of: " [allow-")?.lowerBound ?? subject.endIndex
@@ -51,6 +53,6 @@ package struct PullRequestDraft: Sendable {
       from: branch, into: base,
       title: oneLine(String(subject[..<end]), bytes: Self.subjectBytes) + subject[end...].prefix(32)
         + remark,
-      text: text ?? commit.body ?? "")
+      text: text ?? commit.body ?? "", reviewers: review?.reviewers ?? [])
   }
 }

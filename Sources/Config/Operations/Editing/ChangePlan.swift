@@ -48,6 +48,8 @@ package struct ChangePlan: Sendable {
   /// The diagnostics of all results, each once.
   package var diagnostics: [Diagnostic] { results.flatMap(\.diagnostics).uniqued(by: \.self) }
 
+  package var reviewNeeds: [ReviewNeed] { results.flatMap(\.reviewNeeds) }
+
   package var warnings: [String] { forecasts.flatMap(\.warnings).uniqued(by: \.self) }
 
   /// The freeze that holds the commit longest.

@@ -14,9 +14,7 @@ extension EditDelivery {
     guard plan.newCommit != nil || delivery.waiting == .untilLive else {
       return unchanged
     }
-    if handover.pullRequest != nil, let approval = plan.approval {
-      delivery.tell(approval.instruction)
-    }
+    if handover.pullRequest != nil { plan.approval?.instructions.forEach(delivery.tell) }
     var outcome: DeliveryOutcome = try await follow(plan, after: handover)
     if delivery.waiting != .untilLive { outcome.failure = nil }
     return outcome

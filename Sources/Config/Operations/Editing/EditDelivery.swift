@@ -161,7 +161,11 @@ package struct EditDelivery {
       if !isUpToMerger { try InvalidEdit.check(result, of: plan.edit, in: repository) }
     }
     plan.approval = OwnerApproval(
-      of: commit, refusedWith: plan.change.diagnostics,
-      changing: plan.edit.diff.changes.map(\.key), under: plan.edit.before.settings)
+      of: try repository.facts(of: commit), refusedWith: plan.change.diagnostics,
+      needing: plan.change.reviewNeeds, changing: plan.edit.diff.changes.map(\.key),
+      under: plan.edit.before.settings)
+    if delivery.route.provider == nil, let review: ReviewRequest = plan.approval?.review {
+      throw OperationError(.refused, review.refusal(of: delivery.noun))
+    }
   }
 }

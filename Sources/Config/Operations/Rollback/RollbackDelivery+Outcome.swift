@@ -11,9 +11,7 @@ extension RollbackDelivery {
   package func outcome(of decision: RollbackPlanner.Decision, after handover: Handover) async throws
     -> DeliveryOutcome
   {
-    if handover.pullRequest != nil, let approval = decision.approval {
-      delivery.tell(approval.instruction)
-    }
+    if handover.pullRequest != nil { decision.approval?.instructions.forEach(delivery.tell) }
     var commit: CommitID = decision.commit
     var outcome: DeliveryOutcome = try await outcomeInOwnSource(
       of: decision, as: &commit, after: handover)

@@ -107,8 +107,8 @@ package struct RollbackDelivery {
     try check(decision, repeatedBy: command(decision.target))
     decision.preview.warnings += [coverage(of: decision).warning].compactMap(\.self)
     guard decision.isNew else { return decision }
-    if delivery.route.provider != nil, let approval: OwnerApproval = decision.approval {
-      decision.preview.warnings.append(approval.warning)
+    if delivery.route.provider != nil, let warning: String = decision.approval?.warning {
+      decision.preview.warnings.append(warning)
     }
     if request.isRestore, site.isClusterSilent, remote != nil {
       decision.preview.warnings.append(
@@ -149,6 +149,12 @@ package struct RollbackDelivery {
         .refused,
         "nothing was written, because the reconciler would refuse this rollback: "
           + "\(summary(of: refusal.errors)). " + refusal.advice(repeating: command))
+    }
+    if delivery.route.provider == nil, remote != nil, let review: ReviewRequest = decision.review {
+      throw OperationError(
+        .refused,
+        review.refusal(of: delivery.noun) + ", or have someone in 'onCall' roll it back. "
+          + RollbackRefusal.emergencyAdvice)
     }
     guard decision.denials.isEmpty || request.isForced || delivery.route.provider != nil else {
       throw OperationError(

@@ -23,6 +23,7 @@ extension RollbackPlanner {
     package var denials: [Diagnostic] = []
     /// The approval that lifts `denials` in a pull request.
     var approval: OwnerApproval?
+    var reviewNeeds: [ReviewNeed] = []
     /// True if the source stages commits.
     package var isStaged: Bool = false
     /// True if the rollback goes live without the commits that wait before it.
@@ -35,6 +36,9 @@ extension RollbackPlanner {
     var change: LiveFiles.Rollback?
     /// The revision whose values `--to` asks for.
     var restoredRevision: Int64?
+
+    /// Nil unless accounts own its keys, and its author is not on call.
+    package var review: ReviewRequest? { approval?.review }
 
     var ownKeys: [ConfigPath] { ownChanges.map { ConfigPath(key: $0.key) } }
 

@@ -71,6 +71,7 @@ extension RollbackPlanner {
       known == nil ? nil : source?.status.rollout?.record.settings ?? $0
     }
     decision.isIsolated = forecast.isIsolated
+    decision.reviewNeeds = decision.isNew ? forecast.reviewNeeds : []
     if decision.isNew, known != nil, forecast.isAppliedInOrder, let before {
       try previewReleased(by: &decision, after: before)
     }

@@ -97,17 +97,21 @@ extension RollbackPlanner {
     ]
   }
 
-  /// Returns the errors with which other sources would deny the author of a rollback.
+  /// Returns the errors with which other sources would deny the author of a rollback, and the reviews that they need.
   func denialsOfOtherSources(for decision: Decision, onto parent: CommitID) async throws
-    -> [Diagnostic]
+    -> (errors: [Diagnostic], needs: [ReviewNeed])
   {
-    guard !decision.sharedKeys.isEmpty else { return [] }
+    guard !decision.sharedKeys.isEmpty else { return ([], []) }
     let git = GitConfigSource(repository)
     let review = CommitReview(
       of: git, as: .gitAlone(cache.unfiltered), cut: try repository.shallowCommits())
     let keys = Set(decision.sharedKeys)
-    return try await review.denials(ofRollback: decision.commit, after: git.resolve(parent.text))
-      .filter { $0.key.map(keys.contains) == true }
+    let (errors, needs) = try await review.denials(
+      ofRollback: decision.commit, after: git.resolve(parent.text))
+    return (
+      errors.filter { $0.key.map(keys.contains) == true },
+      needs.filter { !keys.isDisjoint(with: $0.keys) }
+    )
   }
 
   /// Returns the commits of a revision that concern the source, and whether it has no others.

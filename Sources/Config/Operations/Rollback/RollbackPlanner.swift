@@ -91,10 +91,12 @@ package struct RollbackPlanner {
   private func checked(_ planned: Decision, of rollback: Rollback) async throws -> Decision {
     var decision: Decision = planned
     // Like the forecast, this prediction may fail without stopping the rollback.
-    decision.denials =
-      (try? await denialsOfOtherSources(for: decision, onto: rollback.parent)) ?? []
+    let others = try? await denialsOfOtherSources(for: decision, onto: rollback.parent)
+    decision.denials = others?.errors ?? []
     decision.approval = OwnerApproval(
-      of: decision.commit, refusedWith: decision.denials + (decision.refusal?.errors ?? []),
+      of: try repository.facts(of: decision.commit),
+      refusedWith: decision.denials + (decision.refusal?.errors ?? []),
+      needing: decision.reviewNeeds + (others?.needs ?? []),
       changing: decision.ownKeys + decision.sharedKeys,
       under: readSettings(try repository.tree(of: rollback.parent)) ?? Settings())
     if let denial: Diagnostic = decision.denials.first {

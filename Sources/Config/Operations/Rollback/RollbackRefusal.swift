@@ -42,7 +42,7 @@ package struct RollbackRefusal: Sendable {
     } else if codes == [.ownerDenied] {
       remedy =
         "Only owners and the people in 'onCall' may roll back keys, and only owners may roll back "
-        + "permissions (--to leaves those as they are). With --pull-request, an owner can approve it. "
+        + "permissions other than a service's (--to leaves those as they are). With --pull-request, an owner can approve it. "
         + Self.emergencyAdvice
     } else if codes.allSatisfy({ $0.waiver == .prune }) {
       remedy = "To delete these keys, add --allow-prune"

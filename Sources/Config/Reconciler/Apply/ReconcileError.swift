@@ -38,6 +38,8 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
   case reconciled(source: String, by: String)
   /// A running reconciler stages the source's commits by settings that this run lacks.
   case stagedElsewhere(source: String)
+  /// A first sync can't tell whether a commit was live before.
+  case unconfirmed(String)
   /// Commits must be signed, and no keys are trusted.
   case noSigners
   case target(StoreFailure)
@@ -50,7 +52,7 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
     switch self {
     case .rewritten, .ahead, .lostHead, .unnamed, .renamed, .otherBranch, .otherDirectory, .fenced,
       .overlaps, .otherScope, .scopeKept,
-      .alreadyApplied, .stale, .reconciled, .stagedElsewhere:
+      .alreadyApplied, .stale, .reconciled, .stagedElsewhere, .unconfirmed:
       true
     case .target(let failure): failure.kind == .refused
     case .unknownCommit, .noSigners, .record, .uncompiled: false
@@ -120,7 +122,7 @@ public enum ReconcileError: Error, Hashable, Sendable, CustomStringConvertible {
       "signed commits are required, but no signing keys are trusted: specify them with "
         + "--ssh-signers or --openpgp-signers"
     case .target(let failure): ReconcileError.describe(failure)
-    case .uncompiled(let reason): reason
+    case .uncompiled(let reason), .unconfirmed(let reason): reason
     }
   }
 }
@@ -151,7 +153,7 @@ extension ReconcileError {
     switch self {
     case .rewritten, .ahead, .lostHead, .unnamed, .renamed, .otherBranch, .otherDirectory, .record,
       .overlaps, .otherScope, .scopeKept,
-      .unknownCommit,
+      .unknownCommit, .unconfirmed,
       .noSigners:
       true
     case .target(let failure): failure.kind == .refused

@@ -42,6 +42,8 @@ public struct ReconcileOptions: Hashable, Sendable {
   /// The operator who applies commits during a freeze, and the reason; recorded with each of these
   /// commits.
   public var freezeOverride: CommitRecord.Override?
+  /// The operator who applies commits without a check of their reviews, and the reason; recorded with each commit.
+  package var reviewOverride: CommitRecord.Override?
   /// Requires signatures even if the repository does not.
   public var requiresSignatures = false
   public var drift = DriftMode.correct
@@ -141,12 +143,18 @@ public struct ReconcileReport: Sendable {
   var plannedRollouts: [PlannedRollout] = []
   /// The keys that a plan changes without a rollout, although the source has rollout settings.
   var unstagedKeys: Set<ConfigPath> = []
+  /// The reviews that a plan presumes.
+  var reviewNeeds: [ReviewNeed] = []
   /// False if all commits of a plan are rollbacks that pass a freeze.
   var hasOrdinaryCommits: Bool = false
   /// The files that were live before the run, and those that are live after it.
   var initialFiles: LiveFiles?
   package var files: LiveFiles?
   package var waitReason: WaitReason = .upToDate
+  /// Nil unless a commit waits for the verdict on its reviews.
+  var reviewWait: ReviewWait?
+  /// The time after which the Git provider has to be asked again; nil if no verdict depends on it.
+  var reviewPause: Duration?
   /// See `StateRecord.obstacle`.
   var obstacle: String?
 

@@ -19,6 +19,8 @@ struct Publication {
   /// See `CommitRecord.holdsConsumers`.
   var holdsConsumers: Bool = false
   var freezeOverride: CommitRecord.Override?
+  /// The override of the rollout that it has passed.
+  var reviewOverride: CommitRecord.Override?
   /// Nil if no staged key changes.
   var outcome: RolloutOutcome?
   /// The changes of rollout records that share the transaction.
@@ -165,6 +167,8 @@ struct RevisionWriter {
     .list(in: publication, after: base)
     record.includes = included.isEmpty ? nil : included
     record.reverts = await revertedCommits(of: publication, carrying: included, publishing: desired)
+    record.reviews = inputs.reviews.provider?.cache.facts.records(for: record)
+    record.reviewOverride = inputs.options.reviewOverride ?? publication.reviewOverride
   }
 
   /// Returns true if a consumer rejects the staged keys that a commit is about to replace.
@@ -219,6 +223,7 @@ extension CommitRecord {
     var record: CommitRecord = self
     record.changes?.keys = nil
     record.changes?.types = nil
+    record.reviews = reviews.map { Array($0.prefix(1)) }
     record.includes = includes?.suffix(BacklogLimits.batch).map {
       var included = IncludedCommit($0.facts, fate: $0.fate, keys: nil)
       included.skipped = $0.skipped

@@ -8,6 +8,7 @@ struct RunInputs: Sendable {
   let clock: ReconcilerClock
   let options: ReconcileOptions
   var rollout = RolloutOptions()
+  var reviews: Reviews
   /// The latest commit, at which the run ends.
   let tip: CommitID
 

@@ -66,6 +66,7 @@ final class SourceObserver {
       }
       throw error
     }
+    if wasEmpty { try await search.confirmReviews(ofLast: waiting.count) }
     if inputs.options.acceptsRewrite { try await addCommitsOfAcceptedRewrite() }
     let startsReplay: Bool =
       isFirstSync || store.actual.mode == .replaying

@@ -15,6 +15,8 @@ public struct SourceReconciler: Sendable {
   /// Nil if a daemon keeps its watermark only in memory.
   package var watermarks: WatermarkStorage?
   package var rollout: RolloutOptions = RolloutOptions()
+  /// Nil if the source has no token for its Git provider.
+  package var provider: ReviewProvider?
 
   /// - Parameters:
   ///   - clock: decides when changes are frozen.
@@ -33,6 +35,13 @@ public struct SourceReconciler: Sendable {
   /// Returns the cache whose compilations have the keys that a run publishes.
   func cache(for options: ReconcileOptions) -> CompileCache {
     cache.publishing(only: options.scope?.only ?? .all)
+  }
+
+  func reviews(for options: ReconcileOptions) -> Reviews {
+    if options.plansAhead || options.followsCheckout || options.reviewOverride != nil {
+      return .presumed
+    }
+    return provider.map { .from($0) } ?? .unavailable
   }
 
   /// Applies the commits that the store lacks, and restores keys that other clients have changed.
@@ -113,6 +122,7 @@ extension ReconcileReport {
     if let freeze { return (.frozen, "until \(freeze.endText) (freeze window '\(freeze.window)')") }
     if let staleness { return (.stale, staleness) }
     if let impasse = waitReason.impasse { return (.stopped, impasse) }
+    if let message: String = reviewWait?.message { return (.stale, message) }
     if let message = drift.openMessage { return (.drifted, message) }
     if let secretProblem { return (.stale, secretProblem) }
     return (.running, "")

@@ -21,7 +21,7 @@ final class SourceRun {
     inputs = RunInputs(
       source: reconciler.source, cache: reconciler.cache(for: options), clock: reconciler.clock,
       options: options,
-      rollout: reconciler.rollout, tip: opening.tip)
+      rollout: reconciler.rollout, reviews: reconciler.reviews(for: options), tip: opening.tip)
     memory = reconciler.memory
     store = SourceStore(inputs, reader: reader, actual: actual, memory: memory)
     secrets = SecretSync(
@@ -95,6 +95,16 @@ final class SourceRun {
       report.deniedMarks = prefix
     }
     await describeWaitingCommits(by: runner)
+    await noteLiveOwners(by: runner.observer)
+  }
+
+  /// Tells the check of names which ones are live.
+  private func noteLiveOwners(by observer: SourceObserver) async {
+    guard let provider: ReviewProvider = inputs.reviews.provider,
+      let rules: Settings = try? await observer.reader.rules(
+        after: store.actual.liveFiles, for: observer.waiting.first), store.actual.head != nil
+    else { return }
+    provider.cache.update { $0.liveNames = rules.accounts }
   }
 
   private func describeWaitingCommits(by runner: StepRunner) async {

@@ -104,6 +104,7 @@ final class StepRunner {
         suspension(
           isHeld, because: "\(isHeld ? "no" : "a") valid commit includes the emergency rollback"))
     case .rollout(let action): try await perform(action, in: backlog)
+    case .ask(let question): try await observer.reader.ask(question)
     case .wait(let reason):
       try await wait(for: reason, in: backlog)
       return false
@@ -169,6 +170,9 @@ final class StepRunner {
           && store.actual.headRecord?.holdsConsumers == true && commit != inputs.tip,
         freezeOverride: observer.freezeOverride, outcome: outcome, edits: edits,
         replayEnd: observer.replayEnd(after: commit))
+      publication.reviewOverride = backlog.rollout.record.flatMap { record in
+        record.commits.contains { $0.commit == revision.commit } ? record.reviewOverride : nil
+      }
       publication.edits.fences += publication.included.suffix(BacklogLimits.batch).map {
         store.actual.rejectionFence(of: $0.commit)
       }
@@ -306,6 +310,7 @@ final class StepRunner {
             && (isExempt || publication.verdict.presumesLive)
       }.prefix(BacklogLimits.warnings))
     conflicts = 0
+    report.reviewNeeds += publication.verdict.compilation.reviewNeeds
     report.applied += announced.count + 1
     for facts in announced {
       var empty = Plan(commit: facts.commit, puts: [], deletes: [], keyCount: plan.keyCount)
@@ -348,6 +353,7 @@ final class StepRunner {
 
   private func wait(for reason: WaitReason, in backlog: Backlog) async throws {
     report.waitReason = reason
+    (report.reviewWait, report.reviewPause) = (backlog.reviews.wait, backlog.reviews.pause)
     report.obstacle = try await observer.reader.obstacle(besides: reason, in: backlog)
     let revisions: [PendingRevision] = backlog.staging == nil ? [] : backlog.revisions()
     if backlog.staging != nil { try await records.deleteRefusals(of: revisions) }

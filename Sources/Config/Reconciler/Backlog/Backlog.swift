@@ -18,6 +18,7 @@ struct Backlog {
   var staging: Staging?
   var holds = HoldList()
   var rollout = RolloutSituation()
+  var reviews: ReviewSituation = .init()
 
   func next() -> Step {
     if let catchUp: CatchUp = baseline.restoring {
@@ -32,7 +33,14 @@ struct Backlog {
       if let error: Diagnostic = revision.exposure { return .refuse(revision, error) }
     }
     let isReady: Bool = revisions.first.map { $0.passesAtOnce || rollout.hasPassed } ?? false
-    if !isReady, let step: Step = firstRollback { return step }
+    let rollback: Step? = firstRollback
+    if !isReady, let rollback { return rollback }
+    // A rollback must not depend on the Git provider.
+    if rollback == nil, let question = question(before: isReady ? revisions.first : nil) {
+      return .ask(question)
+    }
+    // Without a live commit, each later one would be compared with its parent, and so pass for reviewed.
+    if baseline.files == nil, let wait: ReviewWait = reviews.wait { return .wait(.review(wait)) }
     if baseline.hasOutage { return .wait(.outage) }
     if let freeze: Freeze = baseline.freeze { return .wait(.frozen(freeze)) }
     if baseline.mayEndRestore, holds.all.isEmpty, commits.allSatisfy(\.wasNeverLive) {
@@ -56,8 +64,9 @@ struct Backlog {
 
   /// Returns the first revision, and those after it whose way it can't change.
   private func applicable(of revisions: [PendingRevision]) -> [PendingRevision] {
+    let hasRollback: Bool = firstRollback != nil
     let count: Int = zip(revisions, revisions.dropFirst()).prefix {
-      !$0.endsBatch && $1.folders.isEmpty
+      !$0.endsBatch && $1.folders.isEmpty && (hasRollback || !followsUnasked($1))
     }.count
     // The last revisions of an incomplete backlog may be taken back by commits that it lacks.
     return Array(revisions.prefix(1 + (isComplete ? count : count / 2)))
@@ -80,6 +89,7 @@ struct Backlog {
   /// The reason why no commit can go live, if nothing but the commits themselves is in the way.
   private var waitReason: WaitReason {
     if baseline.mode == .rolledBack { return .emergencyHold }
+    if let wait: ReviewWait = reviews.wait { return .review(wait) }
     if let files: LiveFiles = baseline.files, files.isAhead, commits.last?.includesRollbacks != true
     {
       return .missingRollback(revert: files.reverts.last)

@@ -17,6 +17,8 @@ final class BacklogCache: @unchecked Sendable {
     case valid(PendingRevision)
     /// See `WaitingCommit.keys`.
     case invalid([Diagnostic], keys: KeySpace?)
+    /// The commit would be valid with its reviews.
+    case doubted(ReviewDoubt)
   }
 
   /// Estimated size of a diagnostic or a related location, without its strings.
@@ -44,6 +46,8 @@ final class BacklogCache: @unchecked Sendable {
   private var results: [Key: (result: Result, premises: [Premise])] = [:]
   private var files: LiveFiles?
   private var flags: [Bool] = []
+  /// See `ReviewFacts.generation`.
+  private var reviewGeneration: Int = 0
   private var bytes: Int = 0
   private let byteLimit: Int
 
@@ -61,7 +65,7 @@ final class BacklogCache: @unchecked Sendable {
     let wanted: [Bool] = [
       options.requiresSignatures, options.takesUnchecked, options.acceptsRewrite,
       options.acceptsLostHead,
-      options.plansAhead,
+      options.plansAhead, options.reviewOverride != nil,
     ]
     let cache: BacklogCache = flags == wanted ? self : BacklogCache()
     cache.flags = wanted
@@ -85,6 +89,21 @@ final class BacklogCache: @unchecked Sendable {
     waiting = [:]
     catchUp = nil
     files = live
+  }
+
+  /// Discards the results that a new answer of the Git provider may change. A valid commit stays valid.
+  func enter(reviewGeneration generation: Int) {
+    guard exchange(&reviewGeneration, with: generation) != generation else { return }
+    keepResults { _, result in
+      switch result {
+      case .valid: true
+      // Another commit of its pull request may have the consent.
+      case .invalid(let errors, _): errors.allSatisfy { $0.code.waiver == nil }
+      case .doubted: false
+      }
+    }
+    rollbacks = rollbacks.filter { $0.value.revert?.verdict.doubt == nil }
+    if catchUp?.result.undecided != nil { catchUp = nil }
   }
 
   /// Discards all results, because one of their premises has changed.

@@ -30,7 +30,7 @@ extension BacklogReader {
     let facts: CommitFacts = try await facts(of: id, after: backlog.baseline.files?.commit)
     switch try await result(for: facts, after: chain, live: backlog.live) {
     case .valid: return true
-    case .invalid: return false
+    case .invalid, .doubted: return false
     }
   }
 

@@ -20,6 +20,12 @@ extension BacklogReader {
         if facts.parents.count == 1, revert.verdict.isUnauthorized {
           commit.denial = revert.verdict.compilation.diagnostics
         }
+        commit.doubt = revert.verdict.doubt
+        if let doubt: ReviewDoubt = commit.doubt, refuses(doubt),
+          try await judge.pullRequest(of: id, within: inputs.tip) == nil
+        {
+          commit.denial = doubt.errors
+        }
         if revert.keys != nil, isRecent(revert, under: baseline.staging, in: history),
           try await !revert.isTakenBack(in: judge.knownKeys(of: latest ?? id) ?? .empty),
           try await !isOverwritten(revert, by: waiting[(index + 1)...], on: files, under: baseline)

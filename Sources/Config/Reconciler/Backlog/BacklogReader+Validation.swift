@@ -33,6 +33,8 @@ extension BacklogReader {
     backlog.holds.reach(id)
     try await holdMergedRejections(of: facts, in: &backlog)
     chain.judge.presumesLive = index < baseline.presumedLiveCount
+    chain.judge.hasRecordedVerdict =
+      backlog.rollout.record?.commits.contains { ($0.group ?? [$0.commit]).contains(id) } == true
     if let rejection: RejectionRecord = baseline.rejections[id] {
       let error = Diagnostic(
         .commitRejected, at: SourceSpan(file: Settings.fileName),
@@ -42,8 +44,21 @@ extension BacklogReader {
       try await hold(id, for: rejection, after: chain, in: &backlog)
     } else if let error: Diagnostic = groupFailure(of: id, in: backlog) {
       commit.standing = .refused([error])
+    } else if try await isPartial(id, after: chain) {
+      commit.standing = .partial
+      commit.doubt = nil
     } else {
       switch try await result(for: facts, after: chain, live: backlog.live) {
+      case .doubted(let doubt):
+        let isRefused: Bool = refuses(doubt)
+        commit.doubt = doubt
+        commit.standing = isRefused ? .refused(doubt.errors) : .undecided
+        commit.yieldsToRollbacks = true
+        if !isRefused { chain.undecided = doubt }
+      // The errors may come from comparing the commit with an earlier one than it will follow.
+      case .invalid where chain.undecided != nil:
+        commit.standing = .undecided
+        commit.doubt = chain.undecided
       case .invalid(let errors, let keys):
         commit.standing = .refused(errors)
         commit.keys = keys
@@ -66,6 +81,7 @@ extension BacklogReader {
     guard let revision: PendingRevision = commit.revision else { return }
     chain.base = id
     chain.isAtStart = false
+    chain.undecided = nil
     chain.state = revision.state
     chain.judge.live.add(LiveFiles(id))
   }
@@ -122,12 +138,19 @@ extension BacklogReader {
     -> BacklogCache.Result
   {
     let key = BacklogCache.Key(commit: facts.commit, base: chain.base)
-    if let known: BacklogCache.Result = cache[key] { return known }
+    switch cache[key] {
+    case .doubted? where chain.judge.hasRecordedVerdict, nil: break
+    case let known?: return known
+    }
     let start: Duration = inputs.clock.uptime()
     await lookahead.take()?.value
     let verdict: CommitJudge.Verdict = try await chain.judge.verdict(
       on: facts, after: chain.base, rolledBack: rolledBackTree(for: facts.commit, after: chain))
     compileTime += inputs.clock.uptime() - start
+    if let doubt: ReviewDoubt = verdict.doubt {
+      cache.insert(.doubted(doubt), for: key, given: verdict.premises)
+      return .doubted(doubt)
+    }
     var premises: [Premise] = verdict.premises
     var errors: [Diagnostic] = verdict.compilation.diagnostics
     var valid: PendingRevision? = try await revision(of: facts, verdict, after: chain)

@@ -11,6 +11,8 @@ final class BacklogReader {
     var judge: CommitJudge
     /// True until a valid commit is added.
     var isAtStart: Bool = true
+    /// The doubt about a commit since `base`, as long as that is neither refused nor valid.
+    var undecided: ReviewDoubt?
     var rollbacks: [LiveRollback] = []
     /// The live rollbacks that `base` lacks.
     var missing: [LiveRollback] = []
@@ -18,7 +20,8 @@ final class BacklogReader {
     var differences: [ConfigPath: Set<MarkSubject>] = [:]
   }
 
-  let inputs: RunInputs
+  var inputs: RunInputs
+  var reviews: ReviewProgress
   let cache: BacklogCache
   /// Nil without a store. Its checks are then skipped.
   let validator: StoreValidator?
@@ -33,6 +36,7 @@ final class BacklogReader {
 
   init(_ inputs: RunInputs, cache: BacklogCache, validator: StoreValidator?) {
     self.inputs = inputs
+    reviews = ReviewProgress(start: inputs.clock.uptime())
     self.cache = cache
     self.validator = validator
     recorded = RecordedRefusals(inputs.options.storedFacts?.refusals ?? [:])
@@ -72,6 +76,16 @@ final class BacklogReader {
     backlog.rollout.record = rollout
     guard baseline.mode != .suspended, baseline.restoring == nil else { return backlog }
     cache.enter(baseline.files)
+    cache.enter(reviewGeneration: inputs.reviews.provider?.cache.facts.generation ?? 0)
+    try await read(waiting, into: &backlog, history: history)
+    addReviews(to: &backlog)
+    return backlog
+  }
+
+  private func read(
+    _ waiting: ArraySlice<CommitID>, into backlog: inout Backlog, history: LiveHistory
+  ) async throws {
+    let baseline: Baseline = backlog.baseline
     if baseline.staging == nil {
       cache.states = cache.states.filter { $0.key.commit == baseline.files?.commit }
     }
@@ -83,15 +97,14 @@ final class BacklogReader {
     if !isReplay, let files: LiveFiles = baseline.files {
       backlog.commits = try await findRollbacks(among: waiting, on: files, baseline, history)
     }
-    guard baseline.freeze == nil, !baseline.hasOutage else { return backlog }
+    guard baseline.freeze == nil, !baseline.hasOutage else { return }
     backlog.staging = baseline.staging.map {
       Staging(settings: $0, foreign: validator?.store.actual.ownership.foreign ?? [])
     }
-    guard !waiting.isEmpty else { return backlog }
+    guard !waiting.isEmpty else { return }
     try await examine(
       waiting, into: &backlog, history: history, limit: isReplay ? nil : BacklogLimits.lookahead)
     backlog.stored = storedValues(in: backlog)
-    return backlog
   }
 
   /// Returns the state of some files; nil if the source lacks them, or if they don't compile.

@@ -41,6 +41,22 @@ final class BacklogSimulation {
     self.files = files
     self.history = history ?? LiveHistory(assuming: files)
     reader = BacklogReader(inputs, cache: BacklogCache(), validator: validator)
+    reader.reviews.isSimulated = true
+  }
+
+  /// The first commit that waits for a review, with the cause; nil if there is none.
+  var unconfirmed: ReviewWait? {
+    backlog.commits.lazy.compactMap { [reader] commit in
+      commit.doubt.map { .unconfirmed($0.culprits.first ?? commit.id, cause: reader.cause(of: $0)) }
+    }.first
+  }
+
+  /// Returns the reviews that a valid commit is presumed to get.
+  func reviewNeeds(of commit: CommitID) -> [ReviewNeed] {
+    let verdict: CommitJudge.Verdict? =
+      rollbacks.last { $0.claim.facts.commit == commit }?.verdict
+      ?? (passed + backlog.commits).last { $0.id == commit }?.revision?.verdict
+    return verdict?.compilation.reviewNeeds ?? []
   }
 
   /// Stages commits as the reconciler does, and assumes that each rollout passes.
@@ -65,6 +81,13 @@ final class BacklogSimulation {
     try await follow(commits)
   }
 
+  /// Replays commits up to one that is known to have been live. Their reviews are not checked again.
+  func replayRecorded(_ commits: some Sequence<CommitID>) async throws {
+    let reviews: Reviews = exchange(&reader.inputs.reviews, with: .presumed)
+    defer { reader.inputs.reviews = reviews }
+    try await replay(commits)
+  }
+
   /// Adds commits to the branch, and takes all steps that need neither a canary nor an operator.
   func receive(_ commits: [CommitID]) async throws {
     waiting += commits
@@ -78,6 +101,7 @@ final class BacklogSimulation {
         rollbacks.append(revert)
         advance(to: revert.files)
       case .refuse(let revision, let error): reader.refuse(revision, for: [error], given: [])
+      case .ask(let question): try await reader.ask(question)
       case .rollout(.supersede(let commits, _)):
         for commit in commits {
           baseline.rejections[commit] = RejectionRecord(

@@ -8,6 +8,8 @@ struct PublishedState: Sendable {
   var delegated: DelegatedPrefixes
   var publishesTypes: Bool
   var access: AccessPolicy?
+  /// True if `owners` names accounts, so that the next commits are judged by their pull requests.
+  var hasAccounts: Bool = false
   /// The values of the secrets that an aborted commit has changed, while it holds later ones.
   var plaintexts: [ConfigPath: Plaintext] = [:]
 
@@ -17,6 +19,7 @@ struct PublishedState: Sendable {
     delegated = settings.delegated
     publishesTypes = settings.publishesTypes
     access = settings.access
+    hasAccounts = !settings.accounts.isEmpty
   }
 
   /// Approximates the state from the store's keys, if its commit can't be compiled. Secrets and

@@ -19,6 +19,8 @@ enum Step {
   /// Show a source with an emergency rollback as suspended, or as resumed.
   case setHeld(Bool)
   case rollout(RolloutAction)
+  /// Ask the Git provider about pull requests and teams.
+  case ask(ReviewQuestion)
   case wait(WaitReason)
 }
 
@@ -54,6 +56,8 @@ package enum WaitReason: Equatable, Sendable {
   case rollout
   /// Later commits still have a change of this commit, which was rejected or has failed its rollout.
   case held(by: CommitID)
+  /// The verdict on a commit's reviews is open.
+  case review(ReviewWait)
   /// No valid commit can follow the live one.
   case refused
   /// No valid commit includes the emergency rollback.
@@ -66,7 +70,9 @@ package enum WaitReason: Equatable, Sendable {
     switch self {
     case .missingRollback(let revert):
       "\(revert.map { "the rollback " + $0.short } ?? "an emergency rollback") is live, but is not on the branch. \(revert == nil ? "Revert that change in Git" : "Push it"), or discard it with 'configsync resume --force --reason TEXT'"
-    case .upToDate, .suspended, .frozen, .outage, .rollout, .held, .refused,
+    case .review(.unconfirmed(let commit, let cause)):
+      ReviewWait.unconfirmed(commit, cause: cause).message
+    case .upToDate, .suspended, .frozen, .outage, .rollout, .held, .refused, .review,
       .emergencyHold:
       nil
     }

@@ -8,6 +8,10 @@ struct WaitingCommit {
     case valid(PendingRevision)
     /// The commit failed validation, was rejected, or carries a rejected change.
     case refused([Diagnostic])
+    /// The commit waits for the Git provider's answer about its review, or that of an earlier commit.
+    case undecided
+    /// A later commit of the same pull request is validated in its place, and carries its change.
+    case partial
     /// The commit was not validated, because of a freeze, a limit or an outage.
     case unexamined
   }
@@ -28,6 +32,10 @@ struct WaitingCommit {
   var rollback: IsolatedRevert?
   /// The errors of a rollback whose author had no right to make it.
   var denial: [Diagnostic]?
+  /// Set if a review decides whether the commit is valid.
+  var doubt: ReviewDoubt?
+  /// True if the Git provider has yet to be asked for the commit's pull request.
+  var isUnasked: Bool = false
 
   var id: CommitID { facts.commit }
 
@@ -36,9 +44,13 @@ struct WaitingCommit {
   }
   var isExamined: Bool { if case .unexamined = standing { false } else { true } }
 
-  /// True if the commit is refused because a secret can't be opened, which may have been possible before.
-  var hasUnopenedSecret: Bool { errors?.contains { $0.code == .secretUnopened } == true }
-  var wasNeverLive: Bool { errors != nil && !hasUnopenedSecret }
+  /// True if only a secret or a review is in the way, either of which may have been in order before.
+  var mayHaveBeenValid: Bool {
+    doubt != nil || errors?.contains { $0.code == .secretUnopened } == true
+  }
+  var wasNeverLive: Bool {
+    if case .partial = standing { true } else { errors != nil && !mayHaveBeenValid }
+  }
 
   var changedSecrets: [ConfigPath] {
     (revision?.changes ?? []).compactMap(\.key).filter { keys?[$0]?.secret != nil }

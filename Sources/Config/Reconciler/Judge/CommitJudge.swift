@@ -18,6 +18,8 @@ struct CommitJudge {
     var revert: RevertClaim?
     /// True if the commit was exempt from mistakes as old history.
     var presumesLive: Bool = false
+    /// Set if only a missing review or an unknown name refuses the commit.
+    var doubt: ReviewDoubt?
     /// Returns the trailers of the commit, and of those that it merges.
     var trailers: @Sendable () async throws -> [CommitFacts.Trailer] = { [] }
   }
@@ -29,6 +31,8 @@ struct CommitJudge {
   var isFirstSync: Bool = false
   /// True if the commit may have been live before, so that no `Mistake` refuses it.
   var presumesLive: Bool = false
+  /// True if a rollout has started with the commit, so that its reviews are not checked again.
+  var hasRecordedVerdict: Bool = false
 
   var source: any ConfigSource { inputs.source }
   var cache: CompileCache { inputs.cache }
@@ -56,41 +60,72 @@ struct CommitJudge {
     var revert: RevertClaim?
     if let head, head == base { revert = try await RevertClaim(facts, after: head, of: source) }
     let earlier = try await trees(before: facts, from: base, head: head, rolledBack: rolledBack)
-    var authorship = Authorship()
-    func compile(_ facts: CommitFacts) async throws -> Compilation {
-      var history = CommitHistory(
-        of: facts, signedBy: checked?.signer, isFirst: head == nil,
-        afterPublished: head != nil && head == base, carrying: carried, earlier)
-      if checked?.signer == nil { history.authors = facts.addresses(given: nil) }
-      history.authorship = authorship
-      history.add(approvers: inputs.options.presumedApprovers)
-      if isFirstSync { history.allowsPlaintext = true }
-      history.mayLoseLayers = isFirstSync
-      history.mayAddMistakes = presumesLive
-      history.claimsRevert = revert != nil
-      return try await live.compile(tree, after: history, claimedBy: revert, in: files)
-    }
-    var compilation: Compilation = try await compile(facts)
-    if let base, compilation.diagnostics.contains(where: { $0.code == .ownerDenied }),
-      pending.steps.contains(where: { $0.facts.parents.count > 1 })
-    {
-      authorship = try await MergeAuthors(source: source, cache: cache).authorship(
-        of: pending, since: base, signatures: checked?.verdicts)
-      compilation = try await compile(facts)
-    }
-    // A merge has the trailers of its commits. Listing those can deepen a clone, so it comes last.
-    if facts.parents.count > 1,
-      compilation.diagnostics.contains(where: { $0.severity == .error && $0.code.waiver != nil })
-    {
-      var merge: CommitFacts = facts
-      merge.trailers = try await pending.commits(of: pending.latest).flatMap(\.trailers)
-      if merge != facts { compilation = try await compile(merge) }
-    }
-    var verdict = try Verdict(of: compilation, signatures: checked)
+    var history = CommitHistory(
+      of: facts, signedBy: checked?.signer, isFirst: head == nil,
+      afterPublished: head != nil && head == base, carrying: carried, earlier)
+    history.mayLoseLayers = isFirstSync
+    history.mayAddMistakes = presumesLive
+    history.claimsRevert = revert != nil
+    var verdict = try Verdict(
+      of: try await compile(pending, after: history, signatures: checked) { history in
+        try await live.compile(tree, after: history, claimedBy: revert, in: files)
+      }, signatures: checked)
+    // A rollback may bring back a name that no longer resolves.
+    var added: Set<Account> = revert == nil ? verdict.compilation.settings.accounts : []
+    if !added.isEmpty { added.subtract(try earlier(1).flatMap(readSettings)?.accounts ?? []) }
+    try await checkReviews(of: pending, adding: added, in: &verdict)
     verdict.revert = revert
     verdict.presumesLive = presumesLive || isFirstSync
-    verdict.trailers = { try await pending.commits(of: pending.latest).flatMap(\.trailers) }
+    let request: MergedPullRequest? = try await pullRequest(of: facts.commit, within: facts.commit)
+    verdict.trailers = { try await pending.trailers(given: request) }
     return verdict
+  }
+
+  /// Compiles the latest commit, and again with each costly fact about its merge that could lift an objection.
+  private func compile(
+    _ pending: PendingCommits, after start: CommitHistory, signatures checked: SignatureCheck?,
+    with compiler: (CommitHistory) async throws -> Compilation
+  ) async throws -> Compilation {
+    let facts: CommitFacts = pending.latest.facts
+    var history: CommitHistory = start
+    if checked?.signer == nil { history.authors = facts.addresses(given: nil) }
+    func compile() async throws -> Compilation {
+      var complete: CommitHistory = history
+      complete.add(approvers: inputs.options.presumedApprovers)
+      if isFirstSync { complete.allowsPlaintext = true }
+      return try await compiler(complete)
+    }
+    var compilation: Compilation = try await compile()
+    if let base: CommitID = pending.steps[0].base,
+      compilation.diagnostics.contains(where: { [.ownerDenied, .ownerReview].contains($0.code) }),
+      pending.steps.contains(where: { $0.facts.parents.count > 1 })
+    {
+      history.authorship = try await MergeAuthors(source: source, cache: cache).authorship(
+        of: pending, since: base, signatures: checked?.verdicts)
+      compilation = try await compile()
+    }
+    if !compilation.reviewNeeds.isEmpty, let rules = try history.tree(1).flatMap(readSettings),
+      try await isProposedOnCall(facts.commit, under: rules)
+    {
+      history.isProposedOnCall = true
+      compilation = try await compile()
+    }
+    // A merge has the trailers of its commits. Listing those can deepen a clone, so it comes last.
+    if facts.parents.count > 1 || !pending.refused.isEmpty,
+      compilation.diagnostics.contains(where: { $0.severity == .error && $0.code.waiver != nil }),
+      case let request = try await pullRequest(of: facts.commit, within: facts.commit),
+      case let all = try await pending.trailers(given: request), all != facts.trailers
+    {
+      history.consent(to: all)
+      compilation = try await compile()
+    }
+    return compilation
+  }
+
+  /// A squash names the opener's account as its author, but the pull request's status went by its commits.
+  func isProposedOnCall(_ commit: CommitID, under rules: Settings) async throws -> Bool {
+    let authors: [String] = try await pullRequest(of: commit, within: commit)?.authors ?? []
+    return !authors.isEmpty && authors.allSatisfy(rules.isOnCall)
   }
 
   /// Compiles files that have been live, so that no rule compares them with others.
@@ -107,7 +142,7 @@ struct CommitJudge {
     // Only a first sync has no earlier rules by which the commit was accepted.
     var verdict = try Verdict(of: files.compile(tree), signatures: head == nil ? checked : nil)
     verdict.signer = checked?.signer
-    verdict.trailers = { try await pending.commits(of: pending.latest).flatMap(\.trailers) }
+    verdict.trailers = { try await pending.trailers(given: nil) }
     return verdict
   }
 

@@ -24,6 +24,7 @@ public struct CommitReview: Sendable {
   private let cut: Set<CommitID>
   /// See `ReconcileOptions.presumedApprovers`.
   package var presumedApprovers: [CommitID: [String]] = [:]
+  package var reviews: Reviews = .presumed
 
   /// - Parameter cut: commits whose parents the source lacks, as in a shallow clone.
   package init(of source: some ConfigSource, as view: SourceView, cut: Set<CommitID> = []) {
@@ -92,6 +93,8 @@ public struct CommitReview: Sendable {
     package var isAppliedInOrder: Bool = false
     /// The diagnostics if it would be refused; otherwise nil.
     package var errors: [Diagnostic]?
+    /// The reviews without which it would be refused.
+    package var reviewNeeds: [ReviewNeed] = []
   }
 
   /// Predicts what the reconciler does with the commit at the tip of its branch.
@@ -107,6 +110,7 @@ public struct CommitReview: Sendable {
     var forecast = Forecast()
     try await simulation.receive(newCommits(after: files.commit, to: tip))
     forecast.isAppliedInOrder = simulation.files == LiveFiles(tip)
+    forecast.reviewNeeds = simulation.reviewNeeds(of: tip)
     if simulation.rollbacks.contains(where: { $0.claim.facts.commit == tip }) {
       forecast.isIsolated = true
       return forecast
@@ -120,6 +124,7 @@ public struct CommitReview: Sendable {
       forecast.waits.append(simulation.waitReason)
       simulation.freezes = .ignored
       try await simulation.receive([])
+      forecast.reviewNeeds = simulation.reviewNeeds(of: tip)
     }
     guard !simulation.files.reverts.contains(tip),
       let commit: WaitingCommit = simulation.backlog.commits.last
@@ -200,6 +205,7 @@ public struct CommitReview: Sendable {
     options.takesUnchecked = true
     options.presumedApprovers = presumedApprovers
     options.storedFacts = facts
-    return RunInputs(source: source, cache: cache, clock: clock, options: options, tip: tip)
+    return RunInputs(
+      source: source, cache: cache, clock: clock, options: options, reviews: reviews, tip: tip)
   }
 }

@@ -58,10 +58,17 @@ package struct LiveHistory {
   ///
   /// - Complexity: the history is searched only if a rule objects that a rollback may pass.
   package func compile(
-    _ tree: SourceTree, after history: CommitHistory, claimedBy revert: RevertClaim? = nil,
+    _ tree: SourceTree, after start: CommitHistory, claimedBy revert: RevertClaim? = nil,
     in files: FileHistory
   ) async throws -> Compilation {
-    let compilation: Compilation = Compiler.compile(tree, after: history, cache: files.cache)
+    var history: CommitHistory = start
+    var compilation: Compilation = Compiler.compile(tree, after: history, cache: files.cache)
+    if !compilation.bindingRollback.isEmpty,
+      try await undoesEarlierChanges(compilation.bindingRollback, in: files)
+    {
+      history.restoresBindings = true
+      compilation = Compiler.compile(tree, after: history, cache: files.cache)
+    }
     guard compilation.unknown == nil, let search: RollbackSearch = compilation.rollbackSearch else {
       return compilation
     }
@@ -170,6 +177,32 @@ package struct LiveHistory {
       try await source.sinceAdoption([parent, commit]).first == parent
     else { return nil }
     return Point(files: LiveFiles(parent), isAssumed: true)
+  }
+
+  /// Returns true if each change of a right undoes one of the last `RollbackSearch.depth` revisions.
+  private func undoesEarlierChanges(_ changes: [AccessDifference], in files: FileHistory)
+    async throws -> Bool
+  {
+    var pending = Set(changes)
+    var previous: Point?
+    var later: SourceTree?
+    for age in 0...RollbackSearch.depth where !pending.isEmpty {
+      previous = try await point(age: age, before: previous, gap: .unknown, in: files.source)
+      guard let previous, let tree: SourceTree = try await files.tree(of: previous.files) else {
+        break
+      }
+      if let newer: SourceTree = later,
+        !TreeChange.isSame(
+          tree.file(at: Settings.accessFileName), newer.file(at: Settings.accessFileName))
+      {
+        let (old, new) = try (files.compile(tree), files.compile(newer))
+        guard old.keySpace != nil else { continue }
+        pending.subtract(
+          AccessRights(old.settings.access).differences(from: AccessRights(new.settings.access)))
+      }
+      later = tree
+    }
+    return pending.isEmpty
   }
 
   private func completes(_ start: RollbackSearch, in files: FileHistory) async throws -> Bool {

@@ -80,6 +80,14 @@ struct PendingCommits {
     return found
   }
 
+  /// Returns the trailers of the latest commit, of those that it merges, and of the earlier ones of its pull request.
+  func trailers(given request: MergedPullRequest?) async throws -> [CommitFacts.Trailer] {
+    let earlier: [CommitFacts] = refused.map(\.facts).filter {
+      request?.commits.contains($0.commit) == true
+    }
+    return try await (earlier + commits(of: latest)).flatMap(\.trailers)
+  }
+
   /// Returns the addresses behind each approval in the pending commits.
   func approvers(given signatures: [CommitID: SignatureVerdict]?) async throws -> [Approval:
     [String]]

@@ -193,7 +193,8 @@ struct LoopState {
     suspect = nil
     if report.lookedForDrift { isLookDue = false }
     candidacy?.noteTurn(hasFailed: staleness != nil, at: moment.now)
-    return Step(outcomes: [.finished(report)], action: endTurn(retryAfter: nil, moment))
+    let pause: Duration? = report.reviewPause.map { min($0, max(.zero, nextFetch - moment.now)) }
+    return Step(outcomes: [.finished(report)], action: endTurn(retryAfter: pause, moment))
   }
 
   private mutating func fail(_ error: any Error, _ moment: Moment) -> Step {

@@ -94,7 +94,8 @@ extension SyncRecord.Result {
       let freeze: String? = report.freeze.map { "changes are frozen until \($0.endText)" }
       reason =
         report.suspension?.isSuspended == true
-        ? "the source is suspended" : freeze ?? report.waitReason.impasse
+        ? "the source is suspended"
+        : freeze ?? report.waitReason.impasse ?? report.reviewWait?.message
     }
   }
 }

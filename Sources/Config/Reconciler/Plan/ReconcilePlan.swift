@@ -57,6 +57,8 @@ public struct ReconcilePlan: Hashable, Sendable, Codable {
   package var rollouts: [PlannedRollout]?
   /// The changed keys that no canary tries although the source has rollout settings; nil if there are none.
   package var unstaged: [String]?
+  /// The reviews that the commits need, for people; nil if they need none.
+  package var reviews: [String]?
 
   public func count(of kind: KeySpaceDiff.Change.Kind) -> Int { changes.count { $0.kind == kind } }
   public var isEmpty: Bool {
@@ -197,7 +199,9 @@ extension SourceReconciler {
       waiting: report.waiting, resealed: resealed.isEmpty ? nil : resealed,
       secretProblem: report.secretProblem,
       rollouts: report.plannedRollouts.isEmpty ? nil : report.plannedRollouts,
-      unstaged: report.unstagedKeys.isEmpty ? nil : report.unstagedKeys.sorted().map(\.text))
+      unstaged: report.unstagedKeys.isEmpty ? nil : report.unstagedKeys.sorted().map(\.text),
+      reviews: report.reviewNeeds.isEmpty
+        ? nil : ReviewNeed.byOwners(report.reviewNeeds).map { ReviewNeed.summary(of: [$0]) })
   }
 
   /// Applies exactly the changes of a plan, or none.
@@ -222,6 +226,7 @@ extension SourceReconciler {
     // Batches depend on the running consumers, and a plan never exempts a commit from its rollout.
     (then.rollouts, here.rollouts) = (nil, nil)
     (then.unstaged, here.unstaged) = (nil, nil)
+    (then.reviews, here.reviews) = (nil, nil)
     // The commits decide the types, and plans of earlier releases lack them.
     then.removeTypes()
     here.removeTypes()

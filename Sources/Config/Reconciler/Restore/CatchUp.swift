@@ -30,15 +30,36 @@ struct CatchUpSearch {
     guard !inputs.options.lacksHistory,
       try settings?.looksBack != false || inputs.freeze(under: settings) != nil
         || compileValues(tree, cache: inputs.cache).keySpace == nil,
-      let files: LiveFiles = try await BacklogSimulation.liveFiles(
-        by: inputs, depths: [ReconcileOptions.firstSyncCommits],
-        preparing: {
-          $0.freezes = inputs.options.freezeOverride == nil ? .sinceItsStart : .ignored
-        },
-        hasParents: { try await inputs.source.holds($0.parents[0]) }),
+      let files: LiveFiles = try await liveFiles(after: ReconcileOptions.firstSyncCommits),
       try await inputs.source.tree(of: files.commit).file(at: Settings.fileName) != nil
     else { return latest }
     return CatchUp(files: files)
+  }
+
+  /// Checks the reviews of a history before it is replayed.
+  func confirmReviews(ofLast count: Int) async throws {
+    let tree: SourceTree = try await inputs.source.tree(of: inputs.tip)
+    guard readSettings(tree)?.accounts.isEmpty == false else { return }
+    _ = try await liveFiles(after: count)
+  }
+
+  /// Follows the last commits of the branch.
+  ///
+  /// - Throws: `ReconcileError.unconfirmed` if a review can't be confirmed. It may have held when the commit
+  ///   was new, so the files before that commit may be outdated.
+  private func liveFiles(after count: Int) async throws -> LiveFiles? {
+    var simulation: BacklogSimulation?
+    let files: LiveFiles? = try await BacklogSimulation.liveFiles(
+      by: inputs, depths: [count],
+      preparing: {
+        $0.freezes = inputs.options.freezeOverride == nil ? .sinceItsStart : .ignored
+        simulation = $0
+      },
+      hasParents: { try await inputs.source.holds($0.parents[0]) })
+    if let message: String = simulation?.unconfirmed?.message {
+      throw ReconcileError.unconfirmed(message)
+    }
+    return files
   }
 
   /// Returns the first revision of a rebuilt store.
@@ -70,7 +91,7 @@ struct CatchUpSearch {
       try await inputs.files.tree(of: known) != nil
     {
       isRemembered = true
-      try await simulation.replay(commits.prefix(count))
+      try await simulation.replayRecorded(commits.prefix(count))
       simulation.advance(to: known)
       try await followCautiously(Array(commits.dropFirst(count)), in: simulation)
     } else {
@@ -80,7 +101,7 @@ struct CatchUpSearch {
     return CatchUp(
       files: simulation.files, commits: simulation.passed, isRemembered: isRemembered,
       undecided: isRemembered
-        ? nil : simulation.backlog.commits.last(where: \.hasUnopenedSecret)?.id)
+        ? nil : simulation.backlog.commits.last(where: \.mayHaveBeenValid)?.id)
   }
 
   /// Follows commits as long as they need neither a rollout nor the end of a freeze.

@@ -83,12 +83,18 @@ extension CommitJudge {
     }
     history.add(approvers: inputs.options.presumedApprovers)
     history.restoresLiveValues = true
+    history.restoresBindings = true
     history.isConfirmedRevert = !undoing.undoesRollback
-    func judge(_ change: LiveFiles.Rollback, giving tree: SourceTree) throws -> IsolatedRevert {
-      IsolatedRevert(
+    history.isProposedOnCall = try await isProposedOnCall(
+      facts.commit, under: readSettings(before) ?? Settings())
+    func judge(_ change: LiveFiles.Rollback, giving tree: SourceTree) async throws -> IsolatedRevert
+    {
+      var verdict = try Verdict(
+        of: compile(tree, after: history, cache: cache), signatures: checked)
+      try await checkReviews(of: pending, adding: [], isAlone: true, in: &verdict)
+      return IsolatedRevert(
         claim: claim, files: base.adding(change), tree: tree,
-        changes: KeySpaceDiff(from: old, to: new).changes, undoing: undoing,
-        verdict: try Verdict(of: compile(tree, after: history, cache: cache), signatures: checked))
+        changes: KeySpaceDiff(from: old, to: new).changes, undoing: undoing, verdict: verdict)
     }
     // Policies and permissions come along only if the undone revisions changed them in just that way.
     let withRules: SourceTree = try await files.restoringRules(
@@ -96,12 +102,12 @@ extension CommitJudge {
     let rules: [String] = withRules.changes(since: tree).map(\.path)
     guard !rules.isEmpty,
       try await files.restoringRules(of: undoing.steps, in: tree).changes(since: withRules).isEmpty
-    else { return try judge(change, giving: tree) }
+    else { return try await judge(change, giving: tree) }
     var whole: LiveFiles.Rollback = change
     whole.restoresRules = true
-    let revert: IsolatedRevert = try judge(whole, giving: withRules)
-    return revert.keys != nil || rules.contains(Settings.accessFileName)
-      ? revert : try judge(change, giving: tree)
+    let revert: IsolatedRevert = try await judge(whole, giving: withRules)
+    if revert.keys != nil || rules.contains(Settings.accessFileName) { return revert }
+    return try await judge(change, giving: tree)
   }
 
   /// Returns the keys of a commit, as far as its errors allow.

@@ -1,28 +1,30 @@
-import Compiler
+package import Compiler
 package import RecordModel
 
 extension CommitReview {
-  /// Returns the errors with which `owners` would deny the author of a rollback, for whom `onCall` counts.
+  /// Returns the errors with which `owners` would deny the author of a rollback, for whom `onCall` counts,
+  /// and the reviews that it needs.
   ///
   /// The live files are derived from Git, so undoing a commit that was denied itself needs no owner.
   package func denials(ofRollback commit: CommitID, after parent: CommitID) async throws
-    -> [Diagnostic]
+    -> (errors: [Diagnostic], needs: [ReviewNeed])
   {
     guard readSettings(try await source.tree(of: parent))?.hasOwners != false,
       let live: LiveFiles = try await liveFiles(at: parent),
       let before: SourceTree = try await FileHistory(of: source, cache: cache).tree(of: live)
-    else { return [] }
+    else { return ([], []) }
     let facts: CommitFacts = try await source.facts(of: commit)
     var history = CommitHistory(of: facts, afterPublished: true) { $0 == 1 ? before : nil }
     history.authors = facts.addresses(given: nil)
     history.restoresLiveValues = true
+    history.restoresBindings = true
     var files: SourceTree = try await source.tree(of: commit)
     if compileValues(files, cache: cache).keySpace == nil {
       // An error that the rollback leaves on the branch only postpones the denial.
       files = before.applying(
         try await files.changes(since: source.tree(of: parent)).map { ($0.path, $0.new) })
     }
-    return compile(files, after: history, cache: cache).diagnostics
-      .filter { $0.code == .ownerDenied }
+    let result: Compilation = compile(files, after: history, cache: cache)
+    return (result.diagnostics.filter { $0.code == .ownerDenied }, result.reviewNeeds)
   }
 }

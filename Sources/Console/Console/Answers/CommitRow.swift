@@ -32,6 +32,8 @@ struct CommitRow: Encodable, Sendable {
   var email: String?
   var mergedBy: String?
   var pullRequest: String?
+  /// The accounts that approved the pull request; empty if nobody did, and nil if that is unknown.
+  var approvers: [String]?
   /// The reason for a write that is no commit's change, such as "drift correction".
   var cause: String?
   /// The information that the records lack, or the interval of a manual write.
@@ -65,17 +67,21 @@ struct CommitRow: Encodable, Sendable {
   }
 
   /// Names the people behind a change.
-  mutating func credit(_ contribution: Contribution?) {
+  mutating func credit(_ origin: ChangeOrigin) {
+    let contribution: Contribution? = origin.contribution
     author = contribution.map { oneLine($0.facts.changeAuthor.name, bytes: CommitRow.subjectBytes) }
     email = contribution.map { oneLine($0.facts.changeAuthor.email, bytes: CommitRow.subjectBytes) }
-    mergedBy = contribution?.merge.by.map { oneLine($0.name, bytes: CommitRow.subjectBytes) }
-    pullRequest = contribution?.merge.pullRequest
+    mergedBy = (origin.review?.merger ?? contribution?.merge.by?.name).map {
+      oneLine($0, bytes: CommitRow.subjectBytes)
+    }
+    pullRequest = origin.pullRequest
+    approvers = origin.review?.approvers
   }
 
   /// Turns the row of a revision into that of one of its values.
   mutating func narrow(to origin: ChangeOrigin) {
     if let facts: CommitFacts = origin.contribution?.facts { name(by: facts) }
-    credit(origin.contribution)
+    credit(origin)
     cause = origin.kind == .commit ? nil : origin.kind.label
     note = origin.gap
   }
@@ -119,10 +125,11 @@ extension CommitRow {
     if let facts = entry.facts { name(by: facts) }
     guard entry.applied != nil else { return }
     let origin = ChangeOrigin(of: entry)
-    credit(origin.contribution)
+    credit(origin)
     let record: CommitRecord? = entry.applied
     note =
-      record?.scopeNote ?? origin.gap ?? record?.rollbackNote ?? record?.gapNote
+      record?.reviewOverride?.reviewNote ?? record?.scopeNote ?? origin.gap ?? record?.rollbackNote
+      ?? record?.gapNote
       ?? record?.sharingNote
   }
 
@@ -134,7 +141,9 @@ extension CommitRow {
       contribution in
       var row = CommitRow(result: .applied, subject: "", body: contribution.facts.body)
       row.name(by: contribution.facts)
-      row.credit(contribution)
+      var origin = ChangeOrigin(of: entry)
+      origin.contribution = contribution
+      row.credit(origin)
       return row
     }.fitting()
   }

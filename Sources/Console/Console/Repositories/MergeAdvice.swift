@@ -1,5 +1,6 @@
 import Compiler
 import GitSource
+import Operations
 import RecordModel
 
 /// Instructions for merging a pull request of the console, whose commit is unsigned and has no owner as its author.
@@ -11,31 +12,39 @@ struct MergeAdvice: Hashable, Sendable {
   let needsSignature: Bool
   /// The addresses that own all changed keys, sorted; nil if the keys have no owners.
   let owners: [String]?
+  let review: ReviewRequest?
 
   /// - Parameters:
   ///   - diagnostics: the result of validating the commit as it is.
   ///   - settings: the settings of the live commit.
-  init(for commit: CommitID, refusedWith diagnostics: [Diagnostic], under settings: Settings) {
+  init(
+    for commit: CommitID, refusedWith diagnostics: [Diagnostic],
+    needing review: ReviewRequest? = nil, under settings: Settings
+  ) {
     self.commit = commit
+    self.review = review
     needsSignature = diagnostics.contains { $0.code == .signatureMissing }
     let denied: [Diagnostic] = diagnostics.filter { $0.code == .ownerDenied }
     owners = denied.isEmpty ? nil : settings.commonOwners(of: denied.compactMap(\.key))
   }
 
-  /// A sentence for the preview; nil if any merge method works.
+  /// The conditions for the preview; nil if there are none.
   var summary: String? {
-    guard needsSignature || owners != nil else { return nil }
+    let start: String? = review.map { "It needs \($0.summary)." }
+    guard needsSignature || owners != nil else { return start }
     let person: String = owners == nil ? "a trusted signer" : "an owner"
-    return "It goes live once \(person) merges it as the pull request describes."
+    return (start.map { $0 + " " } ?? "")
+      + "It goes live once \(person) merges it as the pull request describes."
   }
 
   /// Returns the section of the pull request's description, in Markdown.
   func markdown(for provider: ForgeKind, branch: String) -> String {
     let buttons: (merge: String, squash: String) = MergeAdvice.buttons(of: provider)
-    var paragraphs: [String] = ["### How to merge"]
+    var paragraphs: [String] = [review?.markdown, "### How to merge"].compactMap(\.self)
     switch (needsSignature, owners != nil) {
     case (false, false):
-      return paragraphs[0] + "\n\nAny merge method works: merge commit, squash or rebase."
+      paragraphs.append("Any merge method works: merge commit, squash or rebase.")
+      return paragraphs.joined(separator: "\n\n")
     case (false, true):
       paragraphs += [
         "This changes keys that have owners. \(ownerSentence)",
@@ -67,10 +76,7 @@ struct MergeAdvice: Hashable, Sendable {
     guard let owners, !owners.isEmpty else {
       return "No one owns all of them, so the other owners must approve the merge afterwards."
     }
-    // Code spans keep the provider from interpreting an address.
-    let names: [String] = owners.prefix(MergeAdvice.namedOwners).map {
-      "`\(oneLine($0).replacing("`", with: "'"))`"
-    }
+    let names: [String] = owners.prefix(MergeAdvice.namedOwners).map(ReviewRequest.code)
     return "Owners: " + names.joined(separator: ", ")
       + (owners.count > names.count ? " and others." : ".")
   }

@@ -67,11 +67,13 @@ struct Proposal: Sendable {
     let isAlone: Bool = rollback?.isIsolated == true
     hasPendingCommits = try await history.resolve(order.tip.text) != order.head && !isAlone
     var findings: [Diagnostic] = rollback?.refusal?.errors ?? []
+    var review: ReviewRequest? = rollback?.review
     if rollback == nil, judged != order.head {
       let plan: ChangePlan = try await Proposal.plan(
         of: commit, making: edit, for: stored, in: repository, cache)
       findings = plan.diagnostics
       warnings += plan.warnings
+      review = ReviewRequest(plan.reviewNeeds)
     }
     verdict = RefusalRecord(
       facts: try repository.facts(of: commit),
@@ -90,7 +92,8 @@ struct Proposal: Sendable {
       throw ConsoleError(
         .impossible, "The console can't compile the live commit \(order.head.short).")
     }
-    advice = MergeAdvice(for: commit, refusedWith: findings, under: compiled.settings)
+    advice = MergeAdvice(
+      for: commit, refusedWith: findings, needing: review, under: compiled.settings)
     keys = rollback?.keys ?? compileValues(tree, cache: cache).keySpace
     var changed: [ConfigPath] = []
     keys?.items.differences(from: live.items) { key, old, new in

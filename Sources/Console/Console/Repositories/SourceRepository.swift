@@ -201,10 +201,13 @@ actor SourceRepository {
       attempts.append(.now)
       try await clone.push(facts.commit, as: branch)
       do {
+        // If the review can't be requested, the description and the status still name the reviewers.
         return try await draft.open(
           at: client,
           remark: facts.hasRevertTitle ? " (for \(oneLine(facts.author.name, bytes: 50)))" : "",
-          text: proposals[index].description(for: api.kind, branch: branch))
+          text: proposals[index].description(for: api.kind, branch: branch),
+          review: proposals[index].advice.review
+        ).url
       } catch {
         throw ConsoleError(
           .unavailable, "Pushed the branch \(branch), but can't open a pull request: \(error)")

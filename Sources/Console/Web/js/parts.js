@@ -27,6 +27,7 @@ export const timeLabel = (c) => (c.result === 'waiting' ? 'committed' : (c.state
 /** @param {Commit} c */
 export const merger = (c) => [
   c.pullRequest && `, ${c.pullRequest}`,
+  c.pullRequest && c.approvers && [', approved by ', h('bdi', c.approvers.join(' and ') || 'nobody')],
   c.mergedBy && [', merged by ', h('bdi', c.mergedBy)],
 ];
 /** @param {Commit} c */

@@ -209,6 +209,8 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
   package var secretVersions: [String: String]?
   /// The override with which the rollout was started; the batch is then exempt from freezes.
   package var freezeOverride: CommitRecord.Override?
+  /// The override with which the rollout was started without a check of reviews.
+  package var reviewOverride: CommitRecord.Override?
   /// The time of the start, in the format of RFC 3339.
   package var startedAt: String
 

@@ -35,6 +35,16 @@ package struct ChangeOrigin: Sendable {
   /// The information that the records lack, for people.
   package var gap: String?
 
+  /// The Git provider's record of the contribution; nil if that is unknown.
+  package var review: ReviewRecord? {
+    contribution.flatMap { entry?.applied?.review(of: $0.facts.commit) }
+  }
+
+  /// The pull request by the Git provider's record, or else by the commit's message.
+  package var pullRequest: String? {
+    if let review { review.pullRequest } else { contribution?.merge.pullRequest }
+  }
+
   /// Creates the origin of a whole revision.
   package init(of entry: AuditEntry?) {
     self.entry = entry
@@ -94,6 +104,11 @@ extension CommitRecord {
     } ?? Contribution(facts)
   }
 
+  /// Returns nil if the Git provider wasn't asked about a commit, or didn't answer.
+  package func review(of commit: CommitID) -> ReviewRecord? {
+    reviews?.first { $0.commits.contains(commit) }
+  }
+
   /// The description of lost records before this one, for people.
   package var gapNote: String? {
     gapEnd.map { "follows a restore: records from the previous revision until \($0) may be lost" }
@@ -144,6 +159,12 @@ extension AuditEntry {
       names += (contribution.facts.body ?? "").lowercased().split(whereSeparator: \.isNewline)
         .filter { $0.hasPrefix("co-authored-by:") }.map { String($0.drop { $0 != ":" }) }
     }
+    names += applied?.reviews?.compactMap(\.merger) ?? []
     return names.contains { $0.lowercased().contains(person.lowercased()) }
   }
+}
+
+extension CommitRecord.Override {
+  /// The label of a revision that an operator has applied without its reviews.
+  package var reviewNote: String { "applied without review by \(by): \(reason)" }
 }

@@ -48,6 +48,7 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
     case prefixUnmatched = "prefix_unmatched"
     case scopePending = "source_change_pending"
     case statusesFailing = "statuses_failing"
+    case ownerUnknown = "owner_unknown"
     /// Only a warning: see `HealthReport.warnings`.
     case notificationsFailing = "notifications_failing"
 
@@ -65,6 +66,7 @@ package struct HealthProblem: Hashable, Sendable, Encodable {
       .reconcilerLost, .reconcilerStalled, .reconcilerFailing, .reconcilerCertificate,
       .commitRefused, .stale, .stopped, .drifted, .suspended, .frozen, .rolloutStalled,
       .rolloutFailed, .keysUnclaimed, .restored, .prefixUnmatched, .scopePending, .statusesFailing,
+      .ownerUnknown,
     ]
   }
 

@@ -208,7 +208,7 @@ package struct HealthReport: Sendable {
       || source.restore != nil
     guard holdsUp || state(of: source) == .stale else { return nil }
     return problems(of: source).map(\.cause).first {
-      $0 != .reconcilerCertificate && $0 != .statusesFailing
+      ![.reconcilerCertificate, .statusesFailing, .ownerUnknown].contains($0)
     }
   }
 

@@ -4,20 +4,28 @@ extension PresenceRecord {
   private static let deliveryEnd: String =
     "The next delivery, or a restart of the reconciler, ends this"
 
-  /// Returns a problem for each destination that lacks the source's commit statuses. These hold up no commit,
-  /// so `SourceStatus.problems(now:)` and the waits leave them out.
+  /// Returns the problems with the Git provider: destinations that lack the source's commit statuses, and unknown
+  /// owners. These hold up no commit, so `SourceStatus.problems(now:)` and the waits leave them out.
   package func deliveryProblems(of source: String) -> [HealthProblem] {
-    (failingDestinations ?? []).filter(\.getsStatuses).map {
+    let owners: [HealthProblem] = (unknownOwners ?? []).map {
       HealthProblem(
-        cause: .statusesFailing, source: source,
-        message:
-          "the commit statuses of source \(source) have been failing since \(oneLine($0.since)), "
-          + "so a required check blocks every merge",
-        detail: oneLine("\($0.position) (\($0.name)): \($0.reason)", bytes: 2048),
-        fix:
-          "check the token or the GitHub App, which must be able to set statuses and to read pull requests. "
-          + "The token's file is read for each request. \(Self.deliveryEnd)")
+        cause: .ownerUnknown, source: source,
+        message: "an owner of source \(source) can't be resolved, so its reviews don't count",
+        detail: oneLine($0),
+        fix: "correct the name in 'owners', or give the reconciler's token the permission")
     }
+    return owners
+      + (failingDestinations ?? []).filter(\.getsStatuses).map {
+        HealthProblem(
+          cause: .statusesFailing, source: source,
+          message:
+            "the commit statuses of source \(source) have been failing since \(oneLine($0.since)), "
+            + "so a required check blocks every merge",
+          detail: oneLine("\($0.position) (\($0.name)): \($0.reason)", bytes: 2048),
+          fix:
+            "check the token or the GitHub App, which must be able to set statuses and to read pull requests. "
+            + "The token's file is read for each request. \(Self.deliveryEnd)")
+      }
   }
 
   /// Returns a warning for each chat, dashboard or webhook that lacks events.

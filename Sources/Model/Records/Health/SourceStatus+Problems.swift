@@ -219,7 +219,7 @@ extension StateRecord {
 
 extension PresenceRecord {
   fileprivate static let fetchFix: String =
-    "check the repository, secret store or mirror directory that the error names; the reconciler retries automatically"
+    "check the repository, Git provider, secret store or mirror directory that the error names; the reconciler retries automatically"
 
   /// Returns the problems of this reconciler of a source.
   ///

@@ -45,6 +45,7 @@ struct CandidateWriter {
       record.delegated = store.actual.delegated.stored
       record.secretVersions = versions
       record.freezeOverride = inputs.options.freezeOverride
+      record.reviewOverride = inputs.options.reviewOverride
       edits.fences = [claim, StoreTransaction.Fence(key: records.current.key, modRevision: 0)]
       edits.fences += batch.map { store.actual.rejectionFence(of: $0.commit) }
       edits.fences.append(store.actual.scopeFence)

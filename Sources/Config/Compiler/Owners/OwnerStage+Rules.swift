@@ -1,0 +1,139 @@
+import ConfigModel
+
+/// The checks of changes to configsync.yaml and access.yaml.
+extension OwnerStage {
+  private static let settingsPlace: SourceSpan = .init(file: Settings.fileName)
+
+  /// Checks the changes of `owners`, `onCall`, `bots`, `delegate` and access.yaml.
+  ///
+  /// - Parameter restoresServices: true if someone on call rolls back the bindings of services.
+  mutating func checkRules(restoresServices: Bool) {
+    guard !owners.isEmpty, !keepsRules else { return }
+    checkOldEntries()
+    checkNewEntries()
+    checkGroup(\.onCall, named: "onCall")
+    checkGroup(\.bots, named: "bots")
+    checkAccess(exemptingServices: restoresServices)
+    checkDelegation()
+  }
+
+  /// Delegating a prefix takes all who could own a key under it, even if it has no keys yet.
+  private mutating func checkDelegation() {
+    for text in settings.delegated.all
+    where last?.settings.delegated.contains(key: text.utf8) == false {
+      let prefix: ConfigPath = ConfigPath(key: text).folder
+      let authors: [Contributor] = attribution.contributors(to: Settings.fileName) {
+        _, earlier in earlier.delegated.covers(prefix)
+      }
+      for entry in owners.governing(prefix) {
+        require(
+          [entry], of: authors, for: .file(Settings.fileName), at: Self.settingsPlace, key: prefix
+        ) {
+          "'\(text)' is delegated by \($0), who does not own '\(entry.prefix)'"
+        }
+      }
+    }
+  }
+
+  /// A group's exemption holds for all keys, so changing the group takes an owner of every outermost prefix.
+  private mutating func checkGroup(_ group: KeyPath<Settings, Set<MailAddress>>, named name: String)
+  {
+    guard let last, last.settings[keyPath: group] != settings[keyPath: group] else { return }
+    let authors: [Contributor] = attribution.contributors(to: Settings.fileName) { _, earlier in
+      earlier[keyPath: group] == settings[keyPath: group]
+    }
+    for (prefix, entry) in owners.entries where prefix.parent.flatMap(owners.owners) == nil {
+      require(
+        [entry], of: authors, for: .file(Settings.fileName), at: Self.settingsPlace, key: prefix
+      ) {
+        "'\(name)' is changed by \($0), who does not own '\(entry.prefix)'"
+      }
+    }
+  }
+
+  /// An entry may be changed by its own owners, or by all who would own its keys without it.
+  /// Otherwise an author could take over a prefix with one commit, and change its keys with the next.
+  private mutating func checkOldEntries() {
+    for (folder, old) in owners.entries where !old.hasMembers(of: settings.owners[folder]) {
+      let authors: [Contributor] = contributors(toOwnersOf: folder)
+      var seen: Set<ConfigPath?> = []
+      for part in owners.parts(of: folder) {
+        let matches: [Owners] = owners.matches(part)
+        guard part == folder || matches.first?.prefix == old.prefix else { continue }
+        // An address can be faked, so it never stands in for a review.
+        let next: Owners? = matches.drop { $0.prefix != old.prefix }.dropFirst().first.flatMap {
+          $0.accounts.isEmpty && !old.accounts.isEmpty ? nil : $0
+        }
+        guard seen.insert(next?.prefix).inserted else { continue }
+        require(
+          [old, next].compactMap(\.self), of: authors, for: .file(Settings.fileName),
+          at: settings.owners[folder]?.span ?? Self.settingsPlace, key: folder
+        ) {
+          "the owners of '\(old.prefix)' are changed by \($0), who is not one of them"
+        }
+      }
+    }
+  }
+
+  /// A new entry needs all whose keys it could take over.
+  private mutating func checkNewEntries() {
+    for (folder, new) in settings.owners.entries where owners[folder] == nil {
+      var seen: Set<ConfigPath> = []
+      for part in owners.parts(of: folder)
+      where settings.owners.owners(of: part)?.prefix == new.prefix {
+        guard let old: Owners = owners.owners(of: part), seen.insert(old.prefix).inserted else {
+          continue
+        }
+        require(
+          [old], of: contributors(toOwnersOf: folder), for: .file(Settings.fileName), at: new.span,
+          key: folder
+        ) {
+          "'\(new.prefix)' is assigned owners by \($0), who does not own '\(old.prefix)'"
+        }
+      }
+    }
+  }
+
+  private func contributors(toOwnersOf folder: ConfigPath) -> [Contributor] {
+    attribution.contributors(to: Settings.fileName) { _, earlier in
+      earlier.owners[folder]?.hasMembers(of: settings.owners[folder])
+        ?? (settings.owners[folder] == nil)
+    }
+  }
+
+  /// A change of access needs the owners of all keys that it covers.
+  private mutating func checkAccess(exemptingServices: Bool) {
+    let rights: AccessRights = AccessRights(settings.access)
+    // For each refused commit, the identities and prefixes whose access has changed since.
+    var changedLater: [Int: Set<[ExactText]>] = [:]
+    for change in BindingChange.all(from: last?.settings.access, to: settings.access)
+    where !(exemptingServices && change.isOfService) {
+      let difference: AccessDifference = change.difference
+      let authors: [Contributor] = attribution.contributors(to: Settings.accessFileName) {
+        index, earlier in
+        let later: Set<[ExactText]> =
+          changedLater[index]
+          ?? Set(
+            rights.differences(from: AccessRights(earlier.access)).map { [$0.identity, $0.prefix] })
+        changedLater[index] = later
+        return !later.contains([difference.identity, difference.prefix])
+      }
+      let place: SourceSpan =
+        settings.accessPlaces.prefixes[change.keys] ?? SourceSpan(file: Settings.accessFileName)
+      let deputies: [Owners] = change.deputies.compactMap(owners.owners)
+      let folder: ConfigPath = ConfigPath(key: change.keys.description).folder
+      let concerned: [Owners] =
+        change.keys.isFolder
+        ? owners.governing(folder) : [owners.owners(of: folder)].compactMap(\.self)
+      let errorCount: Int = diagnostics.count
+      for entry in concerned where diagnostics.count == errorCount {
+        require(
+          [entry] + deputies, of: authors, for: .file(Settings.accessFileName), at: place,
+          key: entry.prefix.folder
+        ) {
+          "the access change '\(difference.text)' is made by \($0), who does not own '\(entry.prefix)'"
+        }
+      }
+    }
+  }
+}

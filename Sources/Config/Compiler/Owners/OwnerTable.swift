@@ -1,0 +1,116 @@
+import ConfigModel
+
+/// The people who may change the keys below a prefix. An entry has addresses or accounts, never both.
+struct Owners: Sendable {
+  /// The prefix as written. It covers the key of this name, and all keys inside it.
+  var prefix: ConfigPath
+  var span: SourceSpan
+  /// The authors who may make a change.
+  var people: Set<MailAddress> = []
+  /// The users and teams who may approve a pull request with a change.
+  var accounts: Set<Account> = []
+
+  func hasMembers(of other: Owners?) -> Bool {
+    people == other?.people && accounts == other?.accounts
+  }
+}
+
+/// The owners of a repository, by folder. A segment `*` of a folder matches any one segment.
+struct OwnerTable: Sendable {
+  private static let wildcard: String = "*"
+
+  private var byFolder: [ConfigPath: Owners] = [:]
+  /// The folders of the entries and all their ancestors, which form a tree.
+  private var nodes: Set<ConfigPath> = []
+  private var patterns: [ConfigPath] = []
+  /// The accounts of all entries.
+  private(set) var accounts: Set<Account> = []
+
+  var isEmpty: Bool { byFolder.isEmpty }
+
+  /// All entries, sorted by folder.
+  var entries: [(folder: ConfigPath, owners: Owners)] {
+    byFolder.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+  }
+
+  subscript(_ folder: ConfigPath) -> Owners? { byFolder[folder] }
+
+  /// Adds the owners of a folder.
+  ///
+  /// - Returns: false if the folder has owners already, who then stay.
+  @discardableResult
+  mutating func add(_ owners: Owners, at folder: ConfigPath) -> Bool {
+    guard byFolder[folder] == nil else { return false }
+    byFolder[folder] = owners
+    nodes.formUnion(sequence(first: folder, next: \.parent))
+    if Self.isPattern(folder) { patterns.append(folder) }
+    accounts.formUnion(owners.accounts)
+    return true
+  }
+
+  /// Returns the same entries under other paths.
+  func indexed(by path: (ConfigPath) -> ConfigPath) -> OwnerTable {
+    entries.reduce(into: OwnerTable()) { $0.add($1.owners, at: path($1.folder)) }
+  }
+
+  /// Returns the entry that governs a key, or nil if the key has no owners.
+  func owners(of key: ConfigPath) -> Owners? { matches(key).first }
+
+  /// Returns the entries that cover a key, by precedence: the longest first, and among equally long
+  /// ones that with the first literal segment.
+  ///
+  /// - Complexity: O(*n*) in the segments of the key, times the patterns that match it.
+  func matches(_ key: ConfigPath) -> [Owners] {
+    var level: [ConfigPath] = [key.top]
+    var found: [Owners] = level.compactMap { byFolder[$0] }
+    for segment in key.segments(below: key.top) where !level.isEmpty {
+      let names: [String] =
+        patterns.isEmpty || segment == Self.wildcard ? [segment] : [segment, Self.wildcard]
+      level = level.flatMap { names.map($0.appending(escaped:)) }.filter(nodes.contains)
+      found = level.compactMap { byFolder[$0] } + found
+    }
+    return found
+  }
+
+  /// Returns one folder for each way in which the entries can divide the keys under a folder or a pattern, sorted.
+  ///
+  /// A `*` that remains stands for a name that no entry has. So whatever holds for the entries that
+  /// match these folders holds for all keys, including those that don't exist yet.
+  func parts(of scope: ConfigPath) -> [ConfigPath] {
+    Set([scope] + byFolder.keys.compactMap { Self.intersection(of: scope, and: $0) }).sorted()
+  }
+
+  /// Returns each entry that could govern a key under a folder or a pattern.
+  func governing(_ scope: ConfigPath) -> [Owners] {
+    var seen: Set<ConfigPath> = []
+    return parts(of: scope).compactMap(owners).filter { seen.insert($0.prefix).inserted }
+  }
+
+  static func isPattern(_ folder: ConfigPath) -> Bool {
+    folder.segments(below: folder.top).contains(wildcard)
+  }
+
+  /// Returns true if the first folder has precedence, for a key that both match.
+  static func precedes(_ first: ConfigPath, _ second: ConfigPath) -> Bool {
+    let ranks: [[Int]] = [first, second].map { folder in
+      folder.segments(below: folder.top).map { $0 == wildcard ? 1 : 0 }
+    }
+    return ranks[0].count == ranks[1].count
+      ? ranks[0].lexicographicallyPrecedes(ranks[1]) : ranks[0].count > ranks[1].count
+  }
+
+  /// Returns the pattern of the keys that two patterns both cover; nil if there are none.
+  static func intersection(of first: ConfigPath, and second: ConfigPath) -> ConfigPath? {
+    guard first.top == second.top else { return nil }
+    var left: ArraySlice<String> = first.segments(below: first.top)[...]
+    var right: ArraySlice<String> = second.segments(below: second.top)[...]
+    var result: ConfigPath = first.top
+    while !left.isEmpty || !right.isEmpty {
+      let pair: [String] = [left.popFirst(), right.popFirst()].compactMap(\.self)
+      let names: [String] = pair.filter { $0 != wildcard }
+      guard names.allSatisfy({ $0.utf8.elementsEqual(names[0].utf8) }) else { return nil }
+      result = result.appending(escaped: names.first ?? wildcard)
+    }
+    return result
+  }
+}

@@ -1,0 +1,95 @@
+import Compiler
+import HostSystem
+package import RecordModel
+
+/// The answers of a Git provider, and the times at which it is asked again. All times are uptimes.
+package struct ReviewFacts: Sendable {
+  struct Answer<Value: Equatable & Sendable>: Sendable {
+    private(set) var value: Value
+    let first: Duration
+    /// The time since which the provider has given this value, and the last time that it did.
+    private(set) var since: Duration
+    private(set) var latest: Duration
+
+    init(_ value: Value, at now: Duration) {
+      self.value = value
+      (first, since, latest) = (now, now, now)
+    }
+
+    /// True once the provider has had the time to complete its records.
+    var isSettled: Bool { latest >= first + ReviewLimits.grace }
+
+    /// The time at which an answer that refuses a commit is checked again. The pauses grow with its age.
+    var nextCheck: Duration {
+      let pauses: ClosedRange<Duration> = ReviewLimits.recheckPauses
+      let next: Duration =
+        latest + min(max((latest - first) / 2, pauses.lowerBound), pauses.upperBound)
+      return isSettled ? next : min(next, first + ReviewLimits.grace)
+    }
+
+    func updated(to new: Value, at now: Duration) -> Answer {
+      var answer: Answer = self
+      if new != value { (answer.value, answer.since) = (new, now) }
+      answer.latest = now
+      return answer
+    }
+  }
+
+  private(set) var pullRequests: [CommitID: Answer<MergedPullRequest?>] = [:]
+  private(set) var names: [Account: Answer<Membership>] = [:]
+  /// The last failed attempt to learn each commit's pull request for the audit trail.
+  var attempts: [CommitID: Duration] = [:]
+  /// Nil unless the last question that a commit depends on has failed.
+  private(set) var failure: (message: String, retryAt: Duration)?
+  /// Changes whenever a verdict may.
+  private(set) var generation: Int = 0
+  /// The accounts in the live commit's `owners`.
+  package internal(set) var liveNames: Set<Account> = []
+  private var backoff: Backoff = ReviewLimits.backoff
+
+  /// The live names that don't resolve, each with the cause, sorted.
+  package var unresolvedNames: [String] {
+    liveNames.sorted().compactMap { name in
+      if case .unresolved(let cause)? = names[name]?.value { "\(name): \(cause)" } else { nil }
+    }
+  }
+
+  package func hasAnswer(about name: Account) -> Bool { names[name] != nil }
+
+  /// Returns true if an approver is one of some owners, or a member of one of their teams.
+  package func isOwner(_ approver: Account, among owners: [Account]) -> Bool {
+    owners.contains { owner in
+      guard owner.team != nil else { return owner == approver }
+      guard case .members(let members)? = names[owner]?.value else { return false }
+      return members.contains(approver)
+    }
+  }
+
+  mutating func note(_ found: MergedPullRequest?, merging commit: CommitID, at now: Duration) {
+    if pullRequests.count + attempts.count >= ReviewLimits.commits {
+      pullRequests = [:]
+      attempts = [:]
+    }
+    if pullRequests[commit].map({ $0.value != found }) ?? true { generation += 1 }
+    for id in (found?.commits ?? []).union([commit, found?.last ?? commit]) {
+      // A commit of a pull request may have been merged before, as part of another.
+      let known: Answer<MergedPullRequest?>? = pullRequests[id]
+      guard id == commit || known?.value.map({ $0.reference == found?.reference }) != false else {
+        continue
+      }
+      pullRequests[id] = known?.updated(to: found, at: now) ?? Answer(found, at: now)
+    }
+  }
+
+  mutating func note(_ membership: Membership, of name: Account, at now: Duration) {
+    if names.count >= ReviewLimits.names { names = [:] }
+    names[name] = names[name]?.updated(to: membership, at: now) ?? Answer(membership, at: now)
+    generation += 1
+  }
+
+  /// - Parameter error: nil if the provider has answered.
+  mutating func note(failure error: (any Error)?, at now: Duration) {
+    if error == nil { backoff.reset() }
+    failure = error.map { ("\($0)", now + backoff.next()) }
+  }
+}

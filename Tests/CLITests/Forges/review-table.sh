@@ -1,0 +1,147 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2154  # The variables come from the provider's scenario.
+# The situations of a review, for every Git provider. Source it once these exist:
+#
+#   start_reconciler, open_request USER BRANCH BASE, review NUMBER USER approve|changes|comment, dismiss NUMBER USER,
+#   update_branch NUMBER, retarget NUMBER BASE, merge_request NUMBER USER METHOD, status_of REVISION, requested NUMBER,
+#   set_outage 0|1, $provider, $propose (flags), $mark (# or !), and $asked (who is asked for the team)
+#
+# The team acme/platform has ada. The users bob and cy own nothing, and cy is on call.
+value=100
+has_status() { says 0 "$2" status_of "$1" || { sleep 0.3 && false; }; } # REVISION TEXT
+waiting='pending: waiting for a review by @acme/platform: 1 key'
+catch_up() { git switch -q main && git pull -q --ff-only origin main; }
+push() { git push -q -f origin "$@" 2>/dev/null; }
+edit() { value=$((value + 1)) && echo "pool: $value" >"$1.yaml" && GIT_AUTHOR_EMAIL=${2:-bob}@example.com commit; } # FILE [AUTHOR]
+trail() { configsync blame "$1" -o json | jq -r '.[0].change | "\(.pullRequest) \(.approvers) \(.mergerAccount)"'; }   # KEY
+
+# Opens bob's pull request with a new value of an owned key, and sets $branch and $number.
+start_request() {
+  branch=topic-$value
+  git switch -qc "$branch" && edit api && push "$branch"
+  number=$(open_request bob "$branch" main)
+}
+approved_request() {
+  catch_up && start_request
+  review "$number" ada approve
+  eventually has_status "$branch" 'success: valid if merged'
+}
+move_main() { catch_up && edit free && push main && eventually has /free/pool "$value"; }
+
+# Merges a pull request despite its status. Its value must wait, and a revert releases the branch.
+is_not_accepted() {
+  local live
+  live=$(configsync get /api/pool)
+  eventually has_status "$branch" "$waiting"
+  merge_request "$number" bob squash
+  says 1 '' configsync sync
+  has /api/pool "$live"
+  catch_up && git revert --no-edit HEAD >/dev/null && push main
+  configsync wait HEAD --timeout 120s >/dev/null
+  has /api/pool "$live"
+}
+
+echo 'pool: 1' | tee api.yaml >free.yaml
+commit && push main
+serve_plain
+start_reconciler
+eventually has /api/pool 1
+
+echo 'an unknown team is refused'
+printf 'owners: {/api/: ["@acme/platfrom"]}\nonCall: [cy@example.com]\n' >>configsync.yaml
+commit && push main
+eventually has_status main "failure: can't resolve the owner @acme/platfrom: no such team, or the token lacks"
+sed -i s/platfrom/platform/ configsync.yaml && commit && push main
+configsync wait HEAD --timeout 120s >/dev/null
+
+for method in merge squash rebase; do
+  echo "an approval is all that a $method needs"
+  catch_up && start_request
+  echo 'pool: [' >api.yaml && commit && edit api && push "$branch"
+  wanted=$value
+  eventually has_status "$branch" "$waiting"
+  review "$number" cy approve && review "$number" ada approve && review "$number" ada comment
+  eventually has_status "$branch" 'success: valid if merged'
+  move_main
+  merge_request "$number" cy "$method"
+  eventually has /api/pool "$wanted"
+  same "$(trail /api/pool)" "$mark$number [\"@ada\",\"@cy\"] @cy"
+  says 0 "\"/api/pool\",\"changed\"," configsync log /api/ -n 1 --patch -o csv
+  says 0 "\"ada cy\",\"cy\",\"$mark$number\"" configsync log /api/ -n 1 --patch -o csv
+done
+same "$(configsync history /api/pool -o json | jq length)" 4
+same "$(grep -c 'event=refused' "$work/run.log")" 1
+same "$(trail /free/pool)" 'null [] null'
+
+echo 'updating the branch keeps the approval'
+approved_request
+wanted=$value
+move_main && update_branch "$number" && git fetch -q origin
+eventually has_status "origin/$branch" 'success: valid if merged'
+merge_request "$number" bob merge
+eventually has /api/pool "$wanted"
+
+echo 'another value needs a new review'
+approved_request
+edit api && push "$branch"
+is_not_accepted
+
+echo 'a dismissal ends an approval'
+approved_request
+dismiss "$number" ada
+is_not_accepted
+
+echo 'so does a request for changes'
+approved_request
+review "$number" ada changes
+is_not_accepted
+
+echo "neither a faked author nor another person's approval counts"
+catch_up && start_request
+edit api ada && push "$branch" && review "$number" cy approve
+is_not_accepted
+
+echo 'an approval against another branch does not count'
+catch_up && git switch -qc hidden && edit api && push hidden
+git switch -qc harmless && edit free && push harmless
+branch=harmless number=$(open_request bob harmless hidden)
+review "$number" ada approve && retarget "$number" main
+is_not_accepted
+
+echo 'no command pushes an owned key, and a pull request asks for the review'
+catch_up
+says 1 'needs a review by @acme/platform: 1 key' configsync set api/pool 7 --push
+says 0 'needs a review by @acme/platform' configsync set api/pool 7 --pull-request "$provider" "${propose[@]}"
+number=$((number + 1))
+same "$(requested "$number")" "$asked"
+review "$number" ada approve && merge_request "$number" bob squash
+eventually has /api/pool 7
+
+echo 'during an outage, a rollback goes live, and other commits wait'
+approved_request
+bad=$(revision_of /api/pool) before=$wanted
+git switch -q "$branch" && git reset -q --hard main && echo 'size: 1' >>api.yaml && commit && push "$branch"
+review "$number" ada approve
+set_outage 1
+merge_request "$number" bob merge
+eventually says 1 'waits until the Git provider confirms its review' configsync status
+catch_up
+says 1 "have someone in 'onCall' roll it back" configsync rollback "$bad" --push
+GIT_AUTHOR_EMAIL=cy@example.com configsync rollback "$bad" --push --wait --timeout 120s >/dev/null 2>&1
+has /api/pool "$before"
+says 1 '' configsync get /api/size
+set_outage 0
+eventually has /api/size 1
+has /api/pool "$before"
+
+echo 'a direct push is refused after a minute, and an approved trailer releases it'
+catch_up && edit api ada && push main
+eventually has_status main 'failure: no approval by @acme/platform'
+git switch -qc release && echo 'note: 1' >>free.yaml
+git commit -qam Release --trailer "Configsync-Approve: $(git rev-parse main)" && push release
+number=$(open_request bob release main)
+eventually has_status release 'pending: waiting for a review by @acme/platform: 2 keys'
+review "$number" ada approve
+eventually has_status release 'success: valid if merged'
+merge_request "$number" bob squash
+eventually has /api/pool "$value"
