@@ -154,9 +154,11 @@ final class ReviewedTeam {
     let report: ReconcileReport = try await reconciler.run(options)
     for item in store.writes
     where !ReservedKeys.contains(item.key) && !item.key.starts(with: "/prod/free".utf8) {
-      try #require(
-        allowed.contains(String(decoding: item.value, as: UTF8.self)),
-        "\(try git.run("log", "--graph", "--patch", "--format=%h %ae %s", "-6", "main"))")
+      let value = String(decoding: item.value, as: UTF8.self)
+      guard !allowed.contains(value) else { continue }
+      let history: String = try git.run(
+        "log", "--graph", "--patch", "--format=%h %ae %s", "-6", "main")
+      Issue.record("\(value) went live without an approval:\n\(history)")
     }
     return report
   }

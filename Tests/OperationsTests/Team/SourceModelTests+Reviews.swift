@@ -57,7 +57,11 @@ extension ReviewedTeam {
     let status: CommitStatus = try await status()
     try #require(status.state == (isApproved ? .success : .pending), "\(status.description)")
     let before: String = try git.run("rev-parse", "main")
-    try provider.act("merge", number, "cy", pick(["merge", "squash", "rebase"]))
+    // A provider offers no rebase that would drop a conflict's resolution.
+    let isResolved: Bool = try !git.run("log", "--merges", "--cc", "--format=", "main..\(branch)")
+      .isEmpty
+    try provider.act(
+      "merge", number, "cy", pick(["merge", "squash"] + (isResolved ? [] : ["rebase"])))
     guard isApproved else { return try await release(after: before) }
     allowed.formUnion(try values(on: branch).values)
     let report: ReconcileReport = try await reconcile()

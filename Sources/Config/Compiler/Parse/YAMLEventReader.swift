@@ -170,6 +170,11 @@ final class YAMLEventReader {
         message: "the closing quote may be missing: the string ends on line \(position.line)",
         hint: "the parser then reports: \(sentence(problem, context))")
     }
+    if text.bytes.dropFirst(text.offset(position)).first == UInt8(ascii: "@") {
+      return YAMLProblem(
+        code: .yamlSyntax, position: position, message: "an unquoted value can't start with '@'",
+        hint: "put it in quotes, as in \"@acme/platform\"")
+    }
     return YAMLProblem(
       code: .yamlSyntax, position: position, message: sentence(problem, context), hint: nil)
   }

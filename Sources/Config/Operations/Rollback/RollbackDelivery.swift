@@ -110,6 +110,10 @@ package struct RollbackDelivery {
     if delivery.route.provider != nil, let warning: String = decision.approval?.warning {
       decision.preview.warnings.append(warning)
     }
+    if remote == nil, let review: ReviewRequest = decision.review {
+      decision.preview.warnings.append(
+        "the rollback needs \(review.summary), so open a pull request for it")
+    }
     if request.isRestore, site.isClusterSilent, remote != nil {
       decision.preview.warnings.append(
         "the cluster doesn't respond, so all keys of the repository are restored, whichever source publishes them"
