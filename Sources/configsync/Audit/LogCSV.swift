@@ -12,20 +12,31 @@ struct LogCSV {
 
   var text: String { table.text }
 
-  /// Creates a row for each revision.
+  /// Creates a row for each revision, and one for each further pull request that it has made live.
   init(_ changes: [PrintedCommit]) {
     table = CSVTable(headers: ["revision", "time", "source"] + Self.originHeaders)
-    for change in changes { table.append(Self.place(of: change) + Self.origin(change, gaps: [])) }
+    for change in changes {
+      for part in ([change] + (change.includes ?? [])).uniqued(by: \.pullRequest) {
+        table.append(Self.place(of: change) + Self.origin(part, gaps: []))
+      }
+    }
   }
 
-  /// Creates a row for each changed key. A revision that has none, or hides them, gets one without a key.
+  /// Creates a row for each changed key and permission. A revision that has none, or hides them, gets one without a key.
   init(_ patches: [RevisionPatch]) {
     table = CSVTable(
       headers: ["revision", "time", "source", "key", "change", "old value", "new value"]
         + Self.originHeaders)
     for patch in patches {
       let place: [String?] = Self.place(of: patch.change)
-      if patch.keys.isEmpty {
+      for right in patch.access {
+        let cells: [String?] = [
+          right.prefix.description, "permission of \(right.identity)", right.old?.rawValue,
+          right.new?.rawValue,
+        ]
+        table.append(place + cells + Self.origin(patch.change, gaps: []))
+      }
+      if patch.keys.isEmpty, patch.access.isEmpty || !patch.gaps.isEmpty {
         table.append(place + [nil, nil, nil, nil] + Self.origin(patch.change, gaps: patch.gaps))
       }
       for (key, origin) in zip(patch.keys, patch.origins) {

@@ -12,6 +12,7 @@ struct RevisionPatch: Encodable {
   private(set) var keys: [PrintedKeyChange] = []
   /// The origin of each of `keys`.
   private(set) var origins: [PrintedCommit] = []
+  private(set) var access: [AccessDifference] = []
   /// The reasons why `keys` may be incomplete, for people.
   private(set) var gaps: [String] = []
   /// False if the revision may have changed more of the selected keys.
@@ -35,6 +36,9 @@ struct RevisionPatch: Encodable {
     for change in changes {
       var patch = RevisionPatch(change: change)
       let entry: AuditEntry? = entries[change.revision]
+      patch.access = (entry?.applied?.access ?? []).filter {
+        selection?.contains((AccessNames.keys(ofSecretless: $0.prefix) ?? $0.prefix).bytes) != false
+      }
       do {
         var found: RevisionChanges = try await RevisionChanges(
           at: change.revision, now: now, entry: entry,

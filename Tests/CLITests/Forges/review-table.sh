@@ -108,6 +108,24 @@ branch=harmless number=$(open_request bob harmless hidden)
 review "$number" ada approve && retarget "$number" main
 is_not_accepted
 
+echo 'a commit from the future hides no value behind it'
+catch_up && start_request
+echo 'pool: 2' >api.yaml && GIT_COMMITTER_DATE="$(($(date +%s) + 86400)) +0000" commit && push "$branch"
+review "$number" ada approve
+git reset -q --hard HEAD~ && push "$branch"
+is_not_accepted
+
+echo "an on-call engineer's pull request needs no review, even as a squash of an updated branch"
+approved_request
+merge_request "$number" bob squash
+eventually has /api/pool "$value"
+catch_up && git switch -qc undo && GIT_AUTHOR_EMAIL=cy@example.com git revert --no-edit HEAD >/dev/null && push undo
+number=$(open_request bob undo main)
+move_main && update_branch "$number" && git fetch -q origin
+eventually has_status origin/undo 'success: valid if merged'
+merge_request "$number" bob squash
+eventually has /api/pool "$wanted"
+
 echo 'no command pushes an owned key, and a pull request asks for the review'
 catch_up
 says 1 'needs a review by @acme/platform: 1 key' configsync set api/pool 7 --push
@@ -136,12 +154,16 @@ has /api/pool "$before"
 
 echo 'a direct push is refused after a minute, and an approved trailer releases it'
 catch_up && edit api ada && push main
+eventually says 1 'has no approval yet' configsync status
 eventually has_status main 'failure: no approval by @acme/platform'
 git switch -qc release && echo 'note: 1' >>free.yaml
 git commit -qam Release --trailer "Configsync-Approve: $(git rev-parse main)" && push release
+says 1 "→ $value" configsync plan --rev release --base main
 number=$(open_request bob release main)
 eventually has_status release 'pending: waiting for a review by @acme/platform: 2 keys'
 review "$number" ada approve
 eventually has_status release 'success: valid if merged'
+says 1 '' grep squashed <<<"$(status_of release)"
 merge_request "$number" bob squash
 eventually has /api/pool "$value"
+same "$(trail /api/pool)" "$mark$number [\"@ada\"] @bob"

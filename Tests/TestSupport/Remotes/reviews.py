@@ -71,12 +71,13 @@ def associated(commit: str) -> list[dict[str, Any]]:
 
 def commits(pull: Pull) -> list[dict[str, Any]]:
     """Returns the commits of a pull request."""
-    lines = repository.git("log", "--no-walk", "--format=%H %ae %aI", *repository.proposed(pull))
+    lines = repository.git("log", "--no-walk", "--format=%H %ae %aI %P", *repository.proposed(pull))
     return [
-        {"id": sha, "author_email": email, "authored_date": date}
+        {"id": sha, "author_email": email, "authored_date": date, "parent_ids": parents}
         if GITLAB
         else {"sha": sha, "commit": {"author": {"email": email, "date": date}}}
-        for sha, email, date in map(str.split, lines.splitlines())
+        | {"parents": [{"sha": parent} for parent in parents]}
+        for sha, email, date, *parents in map(str.split, lines.splitlines())
     ]
 
 

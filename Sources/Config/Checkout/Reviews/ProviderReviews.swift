@@ -41,6 +41,10 @@ package actor ProviderReviews: ReviewSource {
 
   package func discardAnswers() { unmerged = [] }
 
+  package nonisolated func pause(after error: any Error) -> Duration? {
+    ForgeClient.pause(after: error)
+  }
+
   package func membership(of account: Account) async throws -> Membership {
     do {
       let client: ForgeClient = try await connect(account.team == nil ? .reviews : .teams)
@@ -88,7 +92,7 @@ package actor ProviderReviews: ReviewSource {
     var request = try MergedPullRequest(
       merge.reference, base: history.nearest(to: range.base), last: history.nearest(to: range.last),
       commits: range.commits)
-    request.authors = Set(proposed.map(\.email)).sorted()
+    request.authors = Set(proposed.filter { !$0.isMerge }.map(\.email)).sorted()
     request.merger = merge.merger
     request.problem = listed.problem
     let change = ReviewedChange(from: range.base, to: range.last, in: repository, mirror: mirror)

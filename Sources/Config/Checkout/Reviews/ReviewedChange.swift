@@ -39,9 +39,12 @@ package struct ReviewedChange: Sendable {
         return nil
       }
     }
-    guard try repository.mergeBase(of: base, and: head) != nil,
-      try repository.mergedTree(of: base, and: head) == repository.facts(of: result).tree
-    else { return nil }
+    // The author sets the dates by which the head was found, so the listed one has to match as well.
+    for commit in Set([head, approval.head]) {
+      guard try repository.mergeBase(of: base, and: commit) != nil,
+        try repository.mergedTree(of: base, and: commit) == repository.facts(of: result).tree
+      else { return nil }
+    }
     let trailers: [CommitFacts.Trailer] = try repository.commits(
       reachableFrom: head, butNotFrom: base
     )

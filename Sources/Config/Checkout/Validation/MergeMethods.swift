@@ -66,9 +66,15 @@ struct MergeMethods: Sendable {
     ofSquashing commits: [CommitFacts], into tree: String, after live: LiveFiles
   ) async throws -> [MergeFailure] {
     let only: CommitFacts? = request.keepsSingleMessage && commits.count == 1 ? commits[0] : nil
+    var message: String = only?.message ?? request.title ?? "Squashed pull request"
+    // An account's approval covers the trailers of the commits that were reviewed, which a squash can't lose.
+    if case let approvals = merge.approvals, !approvals.isEmpty,
+      try readSettings(repository.tree(of: live.commit))?.accounts.isEmpty == false
+    {
+      message += "\n\n" + Approval.line(for: approvals)
+    }
     let all: [Diagnostic] = try await errors(
-      in: [(tree, request.opener ?? "", only?.message ?? request.title ?? "Squashed pull request")],
-      after: live)
+      in: [(tree, request.opener ?? "", message)], after: live)
     var found: [MergeFailure] = []
     if let denial: Diagnostic = all.first(where: { $0.code == .ownerDenied }) {
       found.append(request.opener.map { .opener($0, denial) } ?? .unknownOpener)

@@ -80,8 +80,14 @@ package struct PredictedMerge: Sendable {
     } else if isStated, compileValues(tree, cache: cache).keySpace != nil {
       live = LiveFiles(self.base)
     } else {
+      review.unreviewed = unreviewed
       try await deriveLiveFiles(from: tree, in: repository, trusting: signers)
     }
+  }
+
+  /// See `ReconcileOptions.unreviewed`.
+  private var unreviewed: Set<CommitID> {
+    Set(trial?.approvals.compactMap { if case .commit(let id) = $0 { id } else { nil } } ?? [])
   }
 
   /// Replays the base. With `--cache-dir`, a pipeline's later commands reuse the result.
@@ -92,7 +98,8 @@ package struct PredictedMerge: Sendable {
     let hasOwners: Bool = readSettings(tree)?.hasOwners == true
     // Trusted keys and the end of a shallow clone can change between two commands.
     let isReproducible: Bool =
-      try signers.isEmpty && review.cache.only.isAll && tree.hasSettings
+      try signers.isEmpty && review.unreviewed.isEmpty && review.cache.only.isAll
+      && tree.hasSettings
       && repository.shallowCommits().isEmpty
     let statement: String? =
       isReproducible ? "live \(base.text) \(repository.directory.prefix)" : nil
@@ -137,6 +144,7 @@ package struct PredictedMerge: Sendable {
     var options: ReconcileOptions = given
     options.presumedApprovers = verdict?.presumedApprovers ?? [:]
     options.storedFacts = review.facts
+    options.unreviewed = review.unreviewed
     var plan: ReconcilePlan = try await reconciler.plan(
       options, after: review.facts == nil ? live : verdict?.before ?? live, mergingInto: base)
     if let verdict, verdict.isUnrelated, !verdict.compilation.diagnostics.hasErrors {

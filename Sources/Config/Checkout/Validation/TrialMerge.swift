@@ -34,6 +34,9 @@ package struct TrialMerge: Sendable {
     try repository.commits(reachableFrom: head, butNotFrom: target).map(repository.facts)
   }
 
+  /// The commits that the pull request's trailers approve. A shallow clone may lack some of its commits.
+  var approvals: [Approval] { Approval.all(in: ((try? commits()) ?? []).flatMap(\.trailers)) }
+
   /// Returns true if the source's history skips the merge, because it only changes other directories.
   func isSkipped() async throws -> Bool {
     try await source.resolve(result.text) == source.resolve(target.text)

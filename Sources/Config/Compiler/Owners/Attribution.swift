@@ -91,6 +91,37 @@ final class Attribution {
     }
   }
 
+  /// Returns the refused commits that have changed a key since it last had its live value, oldest first.
+  ///
+  /// An owner who writes a value answers for all of it. A reviewer has seen only one diff, which may
+  /// be one item of a list, so each of these needs its own review.
+  func editors(of key: ConfigPath, in file: String, since live: KeySpace.Item?) -> [Contributor] {
+    let changed: Range<Int> = commits.indices.dropFirst().prefix {
+      !compilation(at: $0).has(live, at: key)
+    }
+    var previous: KeySpace.Item? = live
+    return changed.reversed().filter { index in
+      let compiled: Compilation = compilation(at: index)
+      guard !compiled.hides(key) else { return hasEdit(at: index, in: file) }
+      let item: KeySpace.Item? = (compiled.keySpace ?? compiled.partialKeys)?[key]
+      return !exchange(&previous, with: item).hasValue(of: item)
+    }.map { commits[$0].contributor }
+  }
+
+  /// Returns the refused commits that have edited a file since it was last as it is live, oldest first.
+  func editors(of file: String) -> [Contributor] {
+    let changed: Range<Int> = commits.indices.dropFirst().prefix {
+      !TreeChange.isSame(commits[$0].tree.file(at: file), live.file(at: file))
+    }
+    return changed.reversed().filter(indices(touching: file).contains).map {
+      commits[$0].contributor
+    }
+  }
+
+  private func hasEdit(at index: Int, in file: String) -> Bool {
+    indices(touching: file).contains(index) && edit(at: index).remains(in: file, at: nil)
+  }
+
   /// - Parameters:
   ///   - file: the file that defines the changed value.
   ///   - line: the line of the value in that file.

@@ -60,9 +60,8 @@ extension OwnerStage {
       for part in owners.parts(of: folder) {
         let matches: [Owners] = owners.matches(part)
         guard part == folder || matches.first?.prefix == old.prefix else { continue }
-        // An address can be faked, so it never stands in for a review.
         let next: Owners? = matches.drop { $0.prefix != old.prefix }.dropFirst().first.flatMap {
-          $0.accounts.isEmpty && !old.accounts.isEmpty ? nil : $0
+          old.mayBeReplaced(by: $0) ? $0 : nil
         }
         guard seen.insert(next?.prefix).inserted else { continue }
         require(
@@ -128,7 +127,8 @@ extension OwnerStage {
       let errorCount: Int = diagnostics.count
       for entry in concerned where diagnostics.count == errorCount {
         require(
-          [entry] + deputies, of: authors, for: .file(Settings.accessFileName), at: place,
+          [entry] + deputies.filter(entry.mayBeReplaced), of: authors,
+          for: .file(Settings.accessFileName), at: place,
           key: entry.prefix.folder
         ) {
           "the access change '\(difference.text)' is made by \($0), who does not own '\(entry.prefix)'"

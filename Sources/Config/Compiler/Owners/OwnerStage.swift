@@ -126,11 +126,18 @@ struct OwnerStage {
     _ entries: [Owners], of authors: [Contributor], for subject: ReviewNeed.Subject,
     at place: SourceSpan, key: ConfigPath, _ message: (String) -> String
   ) {
-    let others: [Contributor] = authors.filter { author in !entries.contains { author.isAmong($0) }
-    }
+    func isOutside(_ author: Contributor) -> Bool { !entries.contains { author.isAmong($0) } }
     let accounts = Set(entries.flatMap(\.accounts))
-    guard !accounts.isEmpty else { return deny(others, entries[0], at: place, key: key, message) }
-    for author in others where last != nil {
+    guard !accounts.isEmpty else {
+      return deny(authors.filter(isOutside), entries[0], at: place, key: key, message)
+    }
+    guard let last, authors.contains(where: isOutside) else { return }
+    let editors: [Contributor] =
+      switch subject {
+      case .key(let key): attribution.editors(of: key, in: place.file, since: last.keySpace[key])
+      case .file(let name): attribution.editors(of: name)
+      }
+    for author in editors + authors where isOutside(author) {
       let id = NeedKey(owners: accounts, commit: author.commit)
       let index: Int = needIndices[id] ?? needs.count
       if index == needs.count {

@@ -10,6 +10,9 @@ struct Owners: Sendable {
   /// The users and teams who may approve a pull request with a change.
   var accounts: Set<Account> = []
 
+  /// An address can be faked, so it never stands in for a review.
+  func mayBeReplaced(by other: Owners) -> Bool { accounts.isEmpty || !other.accounts.isEmpty }
+
   func hasMembers(of other: Owners?) -> Bool {
     people == other?.people && accounts == other?.accounts
   }

@@ -52,8 +52,13 @@ actor OpenReviews {
           teams.filter { listed != earlier || !provider.cache.facts.hasAnswer(about: $0) })
       }
       for approval in listed.all where confirmed[head]?[approval] == nil {
-        let found: PullRequestApproval? = try await change.confirm(approval)
-        confirmed[head, default: [:]].updateValue(found, forKey: approval)
+        do {
+          let found: PullRequestApproval? = try await change.confirm(approval)
+          confirmed[head, default: [:]].updateValue(found, forKey: approval)
+        } catch is GitError {
+          // The next round tries again, and the other pull requests must get their statuses.
+          return pending("can't fetch the approved commit \(approval.head.short)")
+        }
       }
       let valid: [PullRequestApproval] = listed.all.compactMap { confirmed[head]?[$0] ?? nil }
       let facts: ReviewFacts = provider.cache.facts

@@ -8,6 +8,7 @@ package struct ProviderMerge: Sendable {
     package let id: CommitID
     package let email: String
     package let seconds: Int64
+    package let isMerge: Bool
   }
 
   package let number: Int
@@ -35,14 +36,19 @@ extension ForgeClient {
       let author: Author
     }
 
+    struct Parent: Decodable {}
+
     enum CodingKeys: String, CodingKey {
-      case sha, commit, id
+      case sha, commit, id, parents
+      case parentIDs = "parent_ids"
       case email = "author_email"
       case date = "authored_date"
     }
 
     let sha: String?
     let commit: Details?
+    let parents: [Parent]?
+    let parentIDs: [String]?
     let id: String?
     let email: String?
     let date: ProviderTime?
@@ -94,7 +100,8 @@ extension ForgeClient {
       else { return nil }
       return ProviderMerge.Commit(
         id: id, email: item.commit?.author.email ?? item.email ?? "",
-        seconds: Int64(time.date.timeIntervalSince1970))
+        seconds: Int64(time.date.timeIntervalSince1970),
+        isMerge: item.parents?.count ?? item.parentIDs?.count ?? 1 > 1)
     }
   }
 

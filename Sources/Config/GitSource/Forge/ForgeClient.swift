@@ -42,6 +42,11 @@ public struct ForgeClient: Sendable {
     }
   }
 
+  /// Returns the pause that the provider has asked for with an error; nil if there is none.
+  package static func pause(after error: any Error) -> Duration? {
+    (error as? ForgeRefusal)?.retryAfter
+  }
+
   /// A page of a list, with the tag that makes the next request for it conditional.
   struct Page<Item: Decodable & Sendable>: Sendable {
     var items: [Item]

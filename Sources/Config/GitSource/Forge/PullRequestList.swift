@@ -45,7 +45,7 @@ package actor PullRequestList {
       return try await client.openPullRequests(updating: &updated)
     } catch {
       latest = nil
-      pause(for: (error as? ForgeRefusal)?.retryAfter ?? .zero)
+      pause(for: ForgeClient.pause(after: error) ?? .zero)
       throw error
     }
   }

@@ -110,6 +110,11 @@ package struct RollbackDelivery {
     if delivery.route.provider != nil, let warning: String = decision.approval?.warning {
       decision.preview.warnings.append(warning)
     }
+    if delivery.route.provider != nil, site.status?.state?.kind == .stale {
+      decision.preview.warnings.append(
+        "the source is stale, so the pull request may not get its status. "
+          + RollbackRefusal.emergencyAdvice)
+    }
     if remote == nil, let review: ReviewRequest = decision.review {
       decision.preview.warnings.append(
         "the rollback needs \(review.summary), so open a pull request for it")

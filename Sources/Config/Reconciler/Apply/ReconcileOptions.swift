@@ -75,6 +75,8 @@ public struct ReconcileOptions: Hashable, Sendable {
   package var takesUnchecked = false
   /// The people who count as approvers of some commits, because a prediction assumes that one of them merges.
   package var presumedApprovers: [CommitID: [String]] = [:]
+  /// The commits that a pull request's trailers name. A prediction takes them to lack their reviews.
+  package var unreviewed: Set<CommitID> = []
   /// The real store's facts, for a prediction that runs without that store.
   package var storedFacts: SourceFacts?
 

@@ -47,7 +47,7 @@ final class BacklogSimulation {
   /// The first commit that waits for a review, with the cause; nil if there is none.
   var unconfirmed: ReviewWait? {
     backlog.commits.lazy.compactMap { [reader] commit in
-      commit.doubt.map { .unconfirmed($0.culprits.first ?? commit.id, cause: reader.cause(of: $0)) }
+      commit.doubt.map { reader.unconfirmed(commit.id, with: $0) }
     }.first
   }
 

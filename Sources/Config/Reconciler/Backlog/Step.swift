@@ -70,8 +70,7 @@ package enum WaitReason: Equatable, Sendable {
     switch self {
     case .missingRollback(let revert):
       "\(revert.map { "the rollback " + $0.short } ?? "an emergency rollback") is live, but is not on the branch. \(revert == nil ? "Revert that change in Git" : "Push it"), or discard it with 'configsync resume --force --reason TEXT'"
-    case .review(.unconfirmed(let commit, let cause)):
-      ReviewWait.unconfirmed(commit, cause: cause).message
+    case .review(.unconfirmed(let message)): message
     case .upToDate, .suspended, .frozen, .outage, .rollout, .held, .refused, .review,
       .emergencyHold:
       nil

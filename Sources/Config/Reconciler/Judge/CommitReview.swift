@@ -25,6 +25,8 @@ public struct CommitReview: Sendable {
   /// See `ReconcileOptions.presumedApprovers`.
   package var presumedApprovers: [CommitID: [String]] = [:]
   package var reviews: Reviews = .presumed
+  /// See `ReconcileOptions.unreviewed`.
+  package var unreviewed: Set<CommitID> = []
 
   /// - Parameter cut: commits whose parents the source lacks, as in a shallow clone.
   package init(of source: some ConfigSource, as view: SourceView, cut: Set<CommitID> = []) {
@@ -205,6 +207,7 @@ public struct CommitReview: Sendable {
     options.takesUnchecked = true
     options.presumedApprovers = presumedApprovers
     options.storedFacts = facts
+    options.unreviewed = unreviewed
     return RunInputs(
       source: source, cache: cache, clock: clock, options: options, reviews: reviews, tip: tip)
   }

@@ -4,10 +4,11 @@ package import RecordModel
 package enum ReviewWait: Equatable, Sendable {
   /// The provider may not have recorded the merge yet.
   case records
+  case lateRecords(CommitID)
   /// The provider doesn't give the answer.
   case outage(CommitID, cause: String)
   /// Only an operator can let the commit go live.
-  case unconfirmed(CommitID, cause: String)
+  case unconfirmed(String)
 
   /// Nil unless someone has to know.
   var message: String? {
@@ -15,9 +16,9 @@ package enum ReviewWait: Equatable, Sendable {
     case .records: nil
     case .outage(let commit, let cause):
       "commit \(commit.short) waits until the Git provider confirms its review: \(cause)"
-    case .unconfirmed(let commit, let cause):
-      "can't confirm the review of commit \(commit.short): \(cause). To publish the branch anyway, "
-        + "run 'configsync apply --without-review REASON' in an up-to-date clone"
+    case .lateRecords(let commit):
+      "commit \(commit.short) has no approval yet, and is refused unless the Git provider shows one within a minute"
+    case .unconfirmed(let message): message
     }
   }
 }

@@ -8,15 +8,21 @@ struct ReviewProgress {
   let start: Duration
   var hasFailed: Bool = false
   var isSlow: Bool = false
+  /// True if the remaining questions for verdicts are left to the next run.
+  var hasYielded: Bool = false
   /// True in a simulation, which records nothing, and can't wait for the provider's records.
   var isSimulated: Bool = false
 }
 
 extension BacklogReader {
-  func ask(_ question: ReviewQuestion) async throws {
+  func ask(_ given: ReviewQuestion) async throws {
+    var question: ReviewQuestion = given
+    question.yields = inputs.options.isRepeated && !reviews.isSimulated
     switch try await inputs.reviews.provider?.ask(question) {
     case .answered: break
-    case .timedOut: reviews.isSlow = reviews.isSlow || question.decidesVerdict
+    case .timedOut where question.isUrgent:
+      reviews.isSlow = reviews.isSlow || question.decidesVerdict
+    case .timedOut: reviews.hasYielded = true
     case .failed, nil: reviews.hasFailed = reviews.hasFailed || question.decidesVerdict
     }
   }
@@ -34,10 +40,12 @@ extension BacklogReader {
 
   /// Returns true if a later commit of the same pull request answers for this one, as after a rebase merge.
   func isPartial(_ commit: CommitID, after chain: Chain) async throws -> Bool {
-    guard chain.state.hasAccounts else { return false }
-    return try await chain.judge.pullRequest(of: commit, within: inputs.tip).map {
-      $0.last != commit
-    } ?? false
+    guard let request = try await chain.judge.pullRequest(of: commit, within: inputs.tip),
+      request.last != commit
+    else { return false }
+    if chain.state.hasAccounts { return true }
+    // The pull request that adds the accounts is not subject to them.
+    return readSettings(try await inputs.source.tree(of: commit))?.accounts.isEmpty == false
   }
 
   /// Works out what the provider has to be asked, and whether a commit waits for it.
@@ -51,7 +59,8 @@ extension BacklogReader {
     func isDue(at time: Duration, answeredAt latest: Duration?) -> Bool {
       let earliest: Duration = max(time, facts.failure?.retryAt ?? .zero)
       times.append(earliest)
-      return earliest <= now && !reviews.hasFailed && latest.map { $0 < reviews.start } ?? true
+      return earliest <= now && !reviews.hasFailed && !reviews.hasYielded
+        && latest.map { $0 < reviews.start } ?? true
     }
     let doubts: [ReviewDoubt] = backlog.commits.compactMap(\.doubt)
     backlog.reviews.due.commits = doubts.flatMap(\.commits).uniqued(by: \.self).filter { commit in
@@ -64,16 +73,29 @@ extension BacklogReader {
       return isDue(at: answer?.nextCheck ?? now, answeredAt: answer?.latest)
     }
     backlog.reviews.pause = times.min().map { max($0 - now, ReviewLimits.secondLook) }
-    guard !reviews.isSimulated, !reviews.hasFailed else { return }
+    guard !reviews.isSimulated, !reviews.hasFailed, facts.failure?.retryAt ?? now <= now else {
+      return
+    }
     for (index, commit) in backlog.commits.enumerated() where facts.pullRequests[commit.id] == nil {
       backlog.commits[index].isUnasked =
-        commit.doubt == nil && commit.isExamined
+        commit.doubt == nil && (commit.isExamined || backlog.baseline.freeze != nil)
         && facts.attempts[commit.id].map { now >= $0 + ReviewLimits.trailRetry } ?? true
     }
   }
 
-  /// Returns the reason why a commit with a doubt isn't live.
-  func cause(of doubt: ReviewDoubt) -> String {
+  /// Returns the wait for an operator, who can let a commit with a doubt go live.
+  func unconfirmed(_ commit: CommitID, with doubt: ReviewDoubt) -> ReviewWait {
+    let source: String = inputs.options.name ?? validator?.store.actual.source ?? "NAME"
+    let advice: String =
+      inputs.options.isRepeated
+      ? "run '\(inputs.scope.applyCommand(for: source)) --without-review REASON' in an up-to-date clone"
+      : "repeat the command with --without-review REASON"
+    return .unconfirmed(
+      "can't confirm the review of commit \((doubt.culprits.first ?? commit).short): \(cause(of: doubt)). "
+        + "To publish the branch anyway, " + advice)
+  }
+
+  private func cause(of doubt: ReviewDoubt) -> String {
     guard let facts: ReviewFacts = inputs.reviews.provider?.cache.facts else {
       return inputs.options.isRepeated
         ? CommitJudge.noProvider : "'apply' doesn't ask the Git provider"
@@ -92,14 +114,18 @@ extension BacklogReader {
     if let (commit, doubt) = doubted.first,
       backlog.baseline.files == nil || start < backlog.baseline.catchUpCount
     {
-      return .unconfirmed(doubt.culprits.first ?? commit.id, cause: cause(of: doubt))
+      return unconfirmed(commit.id, with: doubt)
     }
     guard let (commit, doubt) = doubted.first(where: { $0.commit.errors == nil }) else {
       return nil
     }
     let id: CommitID = doubt.culprits.first ?? commit.id
-    guard let facts else { return .unconfirmed(id, cause: cause(of: doubt)) }
-    return doubt.problem != nil || facts.failure != nil && !doubt.isAnswered(by: facts)
-      ? .outage(id, cause: cause(of: doubt)) : .records
+    guard let facts else { return unconfirmed(commit.id, with: doubt) }
+    if doubt.problem != nil || facts.failure != nil && !doubt.isAnswered(by: facts) {
+      return .outage(id, cause: cause(of: doubt))
+    }
+    let isLate: Bool =
+      facts.pullRequests[id].map { $0.latest >= $0.first + ReviewLimits.usualLag } == true
+    return isLate ? .lateRecords(id) : .records
   }
 }

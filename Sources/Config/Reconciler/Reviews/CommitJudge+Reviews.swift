@@ -67,7 +67,7 @@ extension CommitJudge {
         let trailers: [CommitFacts.Trailer] =
           pending.refused.isEmpty ? [] : try await pending.commits(of: step).flatMap(\.trailers)
         evidence =
-          commit == refused
+          commit == refused || inputs.options.unreviewed.contains(commit)
           ? .known(nil, since: .zero) : .presumed(endorsing: Set(Approval.all(in: trailers)))
       } else if let answer = facts.pullRequests[commit] {
         var request: MergedPullRequest? = try await pullRequest(

@@ -22,7 +22,13 @@ struct ReviewDoubt: Sendable {
   /// Returns true if the commit is refused. Only an answer refuses it, never the lack of one.
   func refuses(given facts: ReviewFacts) -> Bool {
     problem == nil && isAnswered(by: facts)
-      && culprits.allSatisfy { facts.pullRequests[$0]?.isSettled == true }
+      && commits.allSatisfy { commit in
+        // A later commit may be the merge that answers for a culprit.
+        facts.pullRequests[commit].map {
+          $0.isSettled || $0.value != nil && !culprits.contains(commit)
+        }
+          == true
+      }
   }
 }
 
@@ -105,22 +111,26 @@ struct ReviewCheck {
     _ need: ReviewNeed, by approvers: [Account], of request: MergedPullRequest?, since: Duration,
     noting doubt: inout ReviewDoubt
   ) -> Bool {
-    guard !approvers.isEmpty else { return false }
     if let problem: String = request?.problem {
       doubt.problem = problem
       return false
     }
+    guard !approvers.isEmpty else { return false }
     for owner in need.owners {
-      if owner.team != nil {
-        doubt.names.insert(owner)
-        // Someone who has left the team before the merge must not count.
-        guard let answer = facts.names[owner], answer.latest >= since else {
-          doubt.outdatedNames.insert(owner)
-          continue
-        }
-        if case .unresolved(let cause) = answer.value { doubt.problem = "\(owner): \(cause)" }
+      guard owner.team != nil else {
+        if approvers.contains(owner) { return true }
+        continue
       }
-      if approvers.contains(where: { facts.isOwner($0, among: [owner]) }) { return true }
+      // Someone who has left the team before the merge doesn't count. Leaving later, as in a freeze, does no harm.
+      if approvers.contains(where: { facts.memberships[owner]?[$0].map { $0 >= since } == true }) {
+        return true
+      }
+      doubt.names.insert(owner)
+      guard let answer = facts.names[owner], answer.latest >= since else {
+        doubt.outdatedNames.insert(owner)
+        continue
+      }
+      if case .unresolved(let cause) = answer.value { doubt.problem = "\(owner): \(cause)" }
     }
     return false
   }

@@ -37,9 +37,11 @@ package struct ReviewFacts: Sendable {
 
   private(set) var pullRequests: [CommitID: Answer<MergedPullRequest?>] = [:]
   private(set) var names: [Account: Answer<Membership>] = [:]
+  /// For each team, the last time at which each account was among its members.
+  private(set) var memberships: [Account: [Account: Duration]] = [:]
   /// The last failed attempt to learn each commit's pull request for the audit trail.
   var attempts: [CommitID: Duration] = [:]
-  /// Nil unless the last question that a commit depends on has failed.
+  /// Nil unless the last question has failed. One for the audit trail counts only if the provider asked for a pause.
   private(set) var failure: (message: String, retryAt: Duration)?
   /// Changes whenever a verdict may.
   private(set) var generation: Int = 0
@@ -82,14 +84,21 @@ package struct ReviewFacts: Sendable {
   }
 
   mutating func note(_ membership: Membership, of name: Account, at now: Duration) {
-    if names.count >= ReviewLimits.names { names = [:] }
+    if names.count >= ReviewLimits.names { (names, memberships) = ([:], [:]) }
+    if case .members(let members) = membership {
+      for member in members { memberships[name, default: [:]][member] = now }
+    }
     names[name] = names[name]?.updated(to: membership, at: now) ?? Answer(membership, at: now)
     generation += 1
   }
 
-  /// - Parameter error: nil if the provider has answered.
-  mutating func note(failure error: (any Error)?, at now: Duration) {
-    if error == nil { backoff.reset() }
-    failure = error.map { ("\($0)", now + backoff.next()) }
+  mutating func noteSuccess() {
+    backoff.reset()
+    failure = nil
+  }
+
+  /// - Parameter pause: the one that the provider has asked for.
+  mutating func note(failure error: any Error, pause: Duration?, at now: Duration) {
+    failure = ("\(error)", now + max(backoff.next(), pause ?? .zero))
   }
 }

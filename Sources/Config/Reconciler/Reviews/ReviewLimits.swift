@@ -4,6 +4,8 @@ import HostSystem
 enum ReviewLimits {
   /// Time that the provider gets to record a merge and its approvals, before a commit is refused.
   static let grace: Duration = .seconds(60)
+  /// The part of that time which is not reported, since an ordinary merge may take it.
+  static let usualLag: Duration = .seconds(5)
   /// The shortest and the longest pause between two checks of a commit that lacks an approval.
   static let recheckPauses: ClosedRange<Duration> = .seconds(2) ... .seconds(300)
   /// Delays after the provider has failed.

@@ -23,6 +23,8 @@ struct ReviewQuestion: Sendable {
   var forTrail: [CommitID] = []
   /// True if a commit could go live without the answer.
   var isUrgent: Bool = false
+  /// True if slow answers end the question early, so that the reconciler can fetch a rollback.
+  var yields: Bool = false
   /// True if the commits are old, so that the provider's records are complete.
   var isAboutHistory: Bool = false
 
@@ -72,12 +74,13 @@ package struct ReviewProvider: Sendable {
         defer { group.cancelAll() }
         return try await group.next() ?? .timedOut
       }
-      if question.decidesVerdict, outcome == .answered {
-        cache.update { $0.note(failure: nil, at: uptime()) }
-      }
+      if outcome == .answered { cache.update { $0.noteSuccess() } }
     } catch {
       try Task.checkCancellation()
-      if question.decidesVerdict { cache.update { $0.note(failure: error, at: uptime()) } }
+      let pause: Duration? = source.pause(after: error)
+      if question.decidesVerdict || pause != nil {
+        cache.update { $0.note(failure: error, pause: pause, at: uptime()) }
+      }
     }
     cache.update { facts in
       // If the first commit has its answer, the others get their own time when they are next.
@@ -98,15 +101,32 @@ package struct ReviewProvider: Sendable {
       covered.formUnion((found?.commits ?? []).union([commit]))
       cache.update { $0.note(found, merging: commit, at: uptime()) }
     }
-    for commit in question.commits { try await look(up: commit, acceptingNone: true) }
+    let start: Duration = uptime()
+    for commit in question.commits {
+      if question.yields, uptime() > start + pauses.patience { return .timedOut }
+      try await look(up: commit, acceptingNone: true)
+    }
     try await resolve(question.names)
     for commit in question.forTrail {
       try await look(up: commit, acceptingNone: question.isAboutHistory)
     }
-    guard !covered.isSuperset(of: question.forTrail) else { return .answered }
-    try await Task.sleep(for: pauses.secondLook)
-    await source.discardAnswers()
-    for commit in question.forTrail { try await look(up: commit, acceptingNone: true) }
+    if !covered.isSuperset(of: question.forTrail) {
+      try await Task.sleep(for: pauses.secondLook)
+      await source.discardAnswers()
+      for commit in question.forTrail { try await look(up: commit, acceptingNone: true) }
+    }
+    // After a freeze, the verdict needs the teams as they were at the merge.
+    let facts: ReviewFacts = cache.facts
+    let approvers: [Account] = question.forTrail.flatMap {
+      facts.pullRequests[$0]?.value?.approvals.map(\.account) ?? []
+    }
+    try await resolve(
+      facts.liveNames.sorted().filter { name in
+        name.team != nil
+          && approvers.contains {
+            !facts.hasAnswer(about: name) || facts.isOwner($0, among: [name])
+          }
+      })
     return .answered
   }
 }

@@ -9,6 +9,8 @@ package protocol ReviewSource: Sendable {
   func membership(of account: Account) async throws -> Membership
   /// Forgets which commits had no pull request, so that the provider is asked again.
   func discardAnswers() async
+  /// Returns the pause that the provider has asked for with an error; nil if there is none.
+  func pause(after error: any Error) -> Duration?
 }
 
 package enum Membership: Hashable, Sendable {
@@ -41,7 +43,7 @@ package struct MergedPullRequest: Hashable, Sendable {
   package let last: CommitID
   /// The commits that the merge added to the branch.
   package let commits: Set<CommitID>
-  /// The addresses of the authors of the proposed commits.
+  /// The addresses of the authors of the proposed commits, without those who only updated the branch.
   package var authors: [String] = []
   package var merger: Account?
   package var approvals: [PullRequestApproval] = []

@@ -122,6 +122,9 @@ extension Viewer {
     var list = ChangeList(proposal: proposal.keys == nil ? nil : proposal.verdict.facts.commit)
     list.findings = try proposal.verdict.shown(bytes: 15_000)
     if proposal.order.merged == nil { list.merging = proposal.advice.summary }
+    if proposal.isRollback, proposal.advice.review != nil {
+      list.merging?.append(" From a clone, someone on call needs no review.")
+    }
     if !proposal.warnings.isEmpty {
       list.note = "Warning: " + proposal.warnings.joined(separator: ". ") + "."
     }

@@ -77,7 +77,7 @@ export function ways(plan, source, byHand) {
     h(
       'div',
       h('h2', opens ? 'Or from a clone' : 'From a clone'),
-      !opens && plan.merging && h('p.dim', 'A commit from a clone needs the same owners or signers.'),
+      !opens && plan.merging && h('p.dim', plan.merging),
       byHand,
     ),
   );

@@ -3,11 +3,12 @@ package struct ReviewRecord: Hashable, Sendable, Codable {
   package var commits: [CommitID]
   /// Such as `#12` or, at GitLab, `!12`; nil if the commits were pushed without a pull request.
   package let pullRequest: String?
-  /// The accounts, such as `@ada`, whose approvals held for the merged change, sorted.
-  package let approvers: [String]
+  /// The accounts, such as `@ada`, whose approvals held for the merged change, sorted; nil if they are unknown.
+  package let approvers: [String]?
   package let merger: String?
 
-  package init(of commits: [CommitID], pullRequest: String?, approvers: [String], merger: String?) {
+  package init(of commits: [CommitID], pullRequest: String?, approvers: [String]?, merger: String?)
+  {
     self.commits = commits
     self.pullRequest = pullRequest
     self.approvers = approvers

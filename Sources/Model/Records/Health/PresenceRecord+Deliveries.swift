@@ -12,7 +12,9 @@ extension PresenceRecord {
         cause: .ownerUnknown, source: source,
         message: "an owner of source \(source) can't be resolved, so its reviews don't count",
         detail: oneLine($0),
-        fix: "correct the name in 'owners', or give the reconciler's token the permission")
+        fix:
+          "give the reconciler's token the permission, or restore the name at the Git provider until "
+          + "its owners have approved the new one in 'owners'")
     }
     return owners
       + (failingDestinations ?? []).filter(\.getsStatuses).map {
