@@ -12,7 +12,8 @@ struct UnusedRuleTests {
 
   @Test(arguments: [
     ("/", true), ("/prod", true), ("/prod/billing/", true), ("/prod/billing/batch", true),
-    ("/*/billing/", false), ("/prod/bill", false), ("/prod/billing/batch/size", false),
+    ("/*/billing/", true), ("/*/bill*/", false), ("/*/batch", false), ("/prod/bill", false),
+    ("/prod/billing/batch/size", false),
   ])
   func anOwnersEntryCoversAKey(prefix: String, isUsed: Bool) {
     #expect(

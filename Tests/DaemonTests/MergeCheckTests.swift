@@ -83,7 +83,7 @@ struct MergeCheckTests {
     #expect(try await status(live: live) == "success: valid if merged")
     try git.run("checkout", "-q", "main")
     try git.commit(["a.yaml": "x: [\n"], "Break")
-    #expect(try await status(live: live).contains(/^failure: blocked by .*: a.yaml:/))
+    #expect(try await status(live: live).contains(/^failure: blocked by .* \(a.yaml:/))
     try git.commit(["a.yaml": "x: 1\n", "b.yaml": "y: 2\n"], "Conflict")
     #expect(try await status(live: live) == "failure: conflicts with the base branch")
   }
@@ -94,7 +94,7 @@ struct MergeCheckTests {
     try git.commit(["a.yaml": "x: 2\n"], "Change")
     #expect(try await status(live: live).hasPrefix("failure: "))
     try setAuthor("owner@example.com")
-    #expect(try await status(live: live).hasPrefix("failure: configsync.yaml"))
+    #expect(try await status(live: live).contains(/^failure: .* \(configsync.yaml:/))
     try git.run(
       "rebase", "-q", "main", "--exec",
       "git commit -q --amend --no-edit --author 'O <owner@example.com>'")
@@ -134,7 +134,7 @@ struct MergeCheckTests {
     let live: String = try start(["configsync.yaml": Self.owned, "a.yaml": "x: 1\n"])
     let change: String = try git.commit(["a.yaml": "x: 2\n"], "Change")
     try git.commit(["b.yaml": "y: 1\n"], "Approve\n\nConfigsync-Approve: \(change)")
-    #expect(try await status(live: live).hasPrefix("failure: a.yaml"))
+    #expect(try await status(live: live).contains(/^failure: .* \(a.yaml:/))
     try setAuthor("owner@example.com")
     #expect(
       try await status(live: live) == Self.needsOpener + ", but not rebased")
@@ -151,7 +151,7 @@ struct MergeCheckTests {
     #expect(try await status(live: live) == "success: valid if merged")
     try git.write(["a.yaml": "x: 3\n"])
     try git.run("commit", "-qa", "--amend", "--no-edit")
-    #expect(try await status(live: live).hasPrefix("failure: a.yaml"))
+    #expect(try await status(live: live).contains(/^failure: .* \(a.yaml:/))
   }
 
   @Test func aRefusedCommitOnTheBranchDoesNotSetTheRules() async throws {
@@ -177,6 +177,6 @@ struct MergeCheckTests {
     try git.commit(["a.yaml": "x: 2\n"], "Change")
     #expect(try await status(live: live) == "success: valid if merged with a trusted signature")
     try git.commit(["configsync.yaml": Self.header, "a.yaml": "x: [\n"], "Break")
-    #expect(try await status(live: live).hasPrefix("failure: a.yaml:"))
+    #expect(try await status(live: live).contains(/^failure: .* \(a.yaml:/))
   }
 }

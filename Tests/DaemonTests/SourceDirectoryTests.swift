@@ -156,7 +156,7 @@ struct SourceDirectoryTests {
     try git.commit(["teams/b/app.yaml": "y: [\n"], "Break b")
     #expect(try await status() == "success: no changes in teams/a")
     try git.commit(["teams/a/app.yaml": "x: [\n"], "Break a")
-    #expect(try await status().hasPrefix("failure: teams/a/app.yaml:"))
+    #expect(try await status().contains(#/^failure: .* \(teams/a/app.yaml:/#))
     try git.run("rm", "-q", "-r", "teams/a")
     try git.commit([:], "Remove a")
     #expect(try await status() == "failure: teams/a/configsync.yaml is missing")

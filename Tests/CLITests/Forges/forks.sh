@@ -23,7 +23,8 @@ serve_plain
 reconcile --interval 1s --rev main
 eventually has_status doubled 'success: valid'
 eventually has_status halved 'success: valid'
-eventually has_status queued 'failure: config/staging/extra.yaml'
+eventually has_status queued 'failure: '
+has_status queued '(config/staging/extra.yaml:'
 prints_nothing status_of forked
 says 128 '' git -C "$work"/mirrors/pull-requests/*/*/repository.git cat-file -t "$(git rev-parse forked)"
 require_status

@@ -23,7 +23,7 @@ branch invalid staging/api.yaml 'replicsa: 2'
 git push -q origin valid invalid 2>/dev/null
 valid=$(gitea_pull_request bob ada/config valid)
 invalid=$(gitea_pull_request bob ada/config invalid)
-eventually has_status invalid 'failure: config/staging/api.yaml:'
+eventually has_status invalid "failure: unknown key 'replicsa' (config/staging/api.yaml:"
 says 1 'required status checks' gitea_merge bob ada/config "$invalid" merge
 eventually has_status valid 'success: valid if merged'
 has /production/api/replicas 3

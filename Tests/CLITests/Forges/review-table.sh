@@ -12,7 +12,7 @@ has_status() { says 0 "$2" status_of "$1" || { sleep 0.3 && false; }; } # REVISI
 waiting='pending: waiting for a review by @acme/platform: 1 key'
 catch_up() { git switch -q main && git pull -q --ff-only origin main; }
 push() { git push -q -f origin "$@" 2>/dev/null; }
-edit() { value=$((value + 1)) && echo "pool: $value" >"$1.yaml" && GIT_AUTHOR_EMAIL=${2:-bob}@example.com commit; } # FILE [AUTHOR]
+edit() { value=$((value + 1)) && echo "pool: $value" >"$1.yaml" && GIT_AUTHOR_EMAIL=${2:-bob}@example.com GIT_COMMITTER_EMAIL=${2:-bob}@example.com commit; } # FILE [AUTHOR]
 trail() { configsync blame "$1" -o json | jq -r '.[0].change | "\(.pullRequest) \(.approvers) \(.mergerAccount)"'; }   # KEY
 
 # Opens bob's pull request with a new value of an owned key, and sets $branch and $number.

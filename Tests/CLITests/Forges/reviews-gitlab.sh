@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # tier: slow
+# needs: none
 # The table of reviews, at a stand-in for GitLab.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"

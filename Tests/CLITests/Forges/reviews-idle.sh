@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # tier: slow
+# needs: none
 # Fifty pull requests that wait for a review cost a poll no request beyond their list, and a team that is gone is a problem.
 # shellcheck source=Tests/CLITests/scenario.sh
 source "${0%/*}/../scenario.sh"

@@ -44,7 +44,9 @@ import Testing
     try shop.git.commit([file: "a: 1\n"], message)
     #expect(
       try await verdict(in: shop).hasPrefix(
-        passes ? "success: no changes" : "failure: blocked by \(typo.short) by bo: config/db.yaml"))
+        passes
+          ? "success: no changes"
+          : "failure: blocked by \(typo.short) by bo: unclosed bracket (config/db.yaml"))
   }
 
   /// Keeps everything, as `--cache-dir` does between the commands of a pipeline.

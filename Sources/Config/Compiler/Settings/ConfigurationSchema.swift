@@ -159,7 +159,7 @@ public enum ConfigurationSchema {
           "type": "object",
           "additionalProperties": {
             "type": "array", "minItems": 1,
-            "items": {"type": "string", "pattern": "^[^@\s<>,;]*@[^@\s<>,;]+$"}
+            "items": {"type": "string", "pattern": "^[^@\\s<>,;]*@[^@\\s<>,;]+$"}
           }
         },
         "prune": {

@@ -170,9 +170,7 @@ final class StepRunner {
           && store.actual.headRecord?.holdsConsumers == true && commit != inputs.tip,
         freezeOverride: observer.freezeOverride, outcome: outcome, edits: edits,
         replayEnd: observer.replayEnd(after: commit))
-      publication.reviewOverride = backlog.rollout.record.flatMap { record in
-        record.commits.contains { $0.commit == revision.commit } ? record.reviewOverride : nil
-      }
+      publication.reviewOverride = backlog.rollout.reviewOverride(of: revision)
       publication.edits.fences += publication.included.suffix(BacklogLimits.batch).map {
         store.actual.rejectionFence(of: $0.commit)
       }

@@ -48,34 +48,7 @@ extension BacklogReader {
       commit.standing = .partial
       commit.doubt = nil
     } else {
-      switch try await result(for: facts, after: chain, live: backlog.live) {
-      case .doubted(let doubt):
-        let isRefused: Bool = refuses(doubt)
-        commit.doubt = doubt
-        commit.standing = isRefused ? .refused(doubt.errors) : .undecided
-        commit.yieldsToRollbacks = true
-        if !isRefused { chain.undecided = doubt }
-      // The errors may come from comparing the commit with an earlier one than it will follow.
-      case .invalid where chain.undecided != nil:
-        commit.standing = .undecided
-        commit.doubt = chain.undecided
-      case .invalid(let errors, let keys):
-        commit.standing = .refused(errors)
-        commit.keys = keys
-        commit.yieldsToRollbacks = errors.hasOnlyAddedMistakes
-      case .valid(let revision):
-        commit.standing = try await stage(revision, after: &chain, in: &backlog, history: history)
-        commit.keys = revision.verdict.compilation.keySpace
-        commit.yieldsToRollbacks =
-          commit.errors?.first?.code == .rolloutHeld
-          && !backlog.holds.holdsStagedKeys(of: revision.state)
-        let lacking: [LiveRollback] = try await missing(
-          chain.rollbacks, in: id, keys: commit.keys ?? .empty,
-          storedSecrets: revision.storedSecrets)
-        commit.includesRollbacks = lacking.isEmpty
-        commit.conflicts = lacking.flatMap { $0.conflicts(in: commit.keys ?? .empty) }
-        if commit.revision != nil { chain.missing = lacking }
-      }
+      try await validate(&commit, after: &chain, in: &backlog, history: history)
     }
     backlog.commits[index] = commit
     guard let revision: PendingRevision = commit.revision else { return }
@@ -84,6 +57,40 @@ extension BacklogReader {
     chain.undecided = nil
     chain.state = revision.state
     chain.judge.live.add(LiveFiles(id))
+  }
+
+  private func validate(
+    _ commit: inout WaitingCommit, after chain: inout Chain, in backlog: inout Backlog,
+    history: LiveHistory
+  ) async throws {
+    switch try await result(for: commit.facts, after: chain, live: backlog.live) {
+    case .doubted(let doubt):
+      let isRefused: Bool = refuses(doubt)
+      commit.doubt = doubt
+      commit.standing = isRefused ? .refused(doubt.errors) : .undecided
+      commit.yieldsToRollbacks = true
+      if !isRefused { chain.undecided = doubt }
+    // The errors may come from comparing the commit with an earlier one than it will follow.
+    case .invalid where chain.undecided != nil:
+      commit.standing = .undecided
+      commit.doubt = chain.undecided
+    case .invalid(let errors, let keys):
+      commit.standing = .refused(errors)
+      commit.keys = keys
+      commit.yieldsToRollbacks = errors.hasOnlyAddedMistakes
+    case .valid(let revision):
+      commit.standing = try await stage(revision, after: &chain, in: &backlog, history: history)
+      commit.keys = revision.verdict.compilation.keySpace
+      commit.yieldsToRollbacks =
+        commit.errors?.first?.code == .rolloutHeld
+        && !backlog.holds.holdsStagedKeys(of: revision.state)
+      let lacking: [LiveRollback] = try await missing(
+        chain.rollbacks, in: commit.id, keys: commit.keys ?? .empty,
+        storedSecrets: revision.storedSecrets)
+      commit.includesRollbacks = lacking.isEmpty
+      commit.conflicts = lacking.flatMap { $0.conflicts(in: commit.keys ?? .empty) }
+      if commit.revision != nil { chain.missing = lacking }
+    }
   }
 
   /// Returns the value of `StateRecord.obstacle`.

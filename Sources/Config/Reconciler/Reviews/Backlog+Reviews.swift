@@ -58,3 +58,10 @@ extension Backlog {
       ?? false
   }
 }
+
+extension RolloutSituation {
+  /// Returns the override with which the rollout of a revision was started; nil if there was none.
+  func reviewOverride(of revision: PendingRevision) -> CommitRecord.Override? {
+    record?.commits.contains { $0.commit == revision.commit } == true ? record?.reviewOverride : nil
+  }
+}

@@ -16,7 +16,7 @@ package final class ReviewCache: Sendable {
 
 /// The commits and names about which a Git provider is asked.
 struct ReviewQuestion: Sendable {
-  /// Those on which a verdict depends.
+  /// The commits and names on which a verdict depends.
   var commits: [CommitID] = []
   var names: [Account] = []
   /// The commits whose pull requests are only recorded.
