@@ -83,6 +83,28 @@ struct ReviewTests {
       return try await reconciler.run(options)
     }
 
+    /// Restores the store, and resumes it with a reconciler that remembers nothing.
+    func restore(_ backup: ModelTarget.State) async throws {
+      target.state.withLock {
+        $0 = backup
+        $0.restoredRevision = backup.revision
+      }
+      let clock: ReconcilerClock = reconciler.clock
+      reconciler = SourceReconciler(source: source, target: target, clock: clock)
+      reconciler.provider = ReviewProvider(provider, cache: ReviewCache(), clock: clock)
+      reconciler.provider?.pauses = (secondLook: .zero, patience: .seconds(240))
+      try await run()
+      try await SourceOperator(target, clock: clock).setSuspended(
+        false, of: "default", by: "ola", reason: "restored")
+    }
+
+    func override() async throws {
+      var options = ReconcileOptions(name: "default")
+      options.reviewOverride = CommitRecord.Override(by: "ola", reason: "checked")
+      _ = try await SourceReconciler(source: source, target: target, clock: reconciler.clock).run(
+        options)
+    }
+
     func trail() async throws -> ReviewRecord? {
       try await RecordReader(target).headRecord(of: "default")?.reviews?.first
     }
@@ -113,6 +135,24 @@ struct ReviewTests {
     #expect(try await !branch.run().isTipLive)
     branch.provider.state.withLock { ($0.team, $0.now) = ([], 86_400 + 7200) }
     #expect(try await branch.run().isTipLive == !leavesFirst)
+  }
+
+  @Test func aCatchUpPublishesNothingOlderThanAnUnconfirmedCommit() async throws {
+    let branch: Branch = try await Branch()
+    let backup: ModelTarget.State = branch.target.state.withLock { $0 }
+    let restored: [String: String] = branch.target.content
+    for value in 1...2 {
+      try branch.merge([branch.push("a: \(value)")])
+      try await branch.run()
+    }
+    branch.provider.state.withLock { $0.requests[1].approvals = [] }
+    try await branch.restore(backup)
+    for _ in 0..<3 {
+      #expect(try await branch.run().state.message.contains("--without-review"))
+      #expect(branch.target.content == restored)
+    }
+    try await branch.override()
+    #expect(branch.target.content == ["/api/a": "2"])
   }
 
   @Test func aLateRecordLiftsARefusal() async throws {

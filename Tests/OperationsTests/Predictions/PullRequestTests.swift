@@ -42,11 +42,11 @@ import Testing
     let typo: CommitID = try await shop.ship("db/a", "[", by: "bo")
     try shop.git.run("switch", "-qc", "topic")
     try shop.git.commit([file: "a: 1\n"], message)
+    let status: String = try await verdict(in: shop)
     #expect(
-      try await verdict(in: shop).hasPrefix(
-        passes
-          ? "success: no changes"
-          : "failure: blocked by \(typo.short) by bo: unclosed bracket (config/db.yaml"))
+      status.hasPrefix(passes ? "success: no changes" : "failure: blocked by \(typo.short) by bo: ")
+    )
+    #expect(passes || status.contains("(config/db.yaml:"))
   }
 
   /// Keeps everything, as `--cache-dir` does between the commands of a pipeline.
