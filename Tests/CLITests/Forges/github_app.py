@@ -89,7 +89,7 @@ def call(method: str, path: str, token: str, body: bytes) -> object:
         case "POST", ["statuses", _]:
             require(token, "statuses", "write")
             return {}
-        case "GET", ["pulls"]:
+        case "GET", ["pulls"] | ["commits", _, "pulls"]:
             require(token, "pull_requests", "read")
             return []
         case "POST", ["pulls"]:

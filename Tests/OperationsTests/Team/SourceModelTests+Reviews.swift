@@ -137,6 +137,11 @@ extension ReviewedTeam {
   }
 
   private func override() async throws {
+    // With `overwritten: apply`, each waiting commit gets a revision.
+    if let live: CommitID = try await RecordReader(store).head(of: Self.name)?.commit {
+      let patches: String = try git.run("log", "--patch", "\(live)..main")
+      allowed.formUnion(patches.matches(of: /value\d+/).map { String($0.output) })
+    }
     allowed.formUnion(try values(on: "main").values)
     try #require(await reconcile(overriding: true).isTipLive)
     try #require(await RecordReader(store).headRecord(of: Self.name)?.reviewOverride?.by == "ola")
