@@ -40,7 +40,7 @@ package struct ReviewFacts: Sendable {
   /// For each team, the last time at which each account was among its members.
   private(set) var memberships: [Account: [Account: Duration]] = [:]
   /// The last failed attempt to learn each commit's pull request for the audit trail.
-  var attempts: [CommitID: Duration] = [:]
+  private(set) var attempts: [CommitID: Duration] = [:]
   /// Nil unless the last question has failed. One for the audit trail counts only if the provider asked for a pause.
   private(set) var failure: (message: String, retryAt: Duration)?
   /// Changes whenever a verdict may.
@@ -68,10 +68,7 @@ package struct ReviewFacts: Sendable {
   }
 
   mutating func note(_ found: MergedPullRequest?, merging commit: CommitID, at now: Duration) {
-    if pullRequests.count + attempts.count >= ReviewLimits.commits {
-      pullRequests = [:]
-      attempts = [:]
-    }
+    if pullRequests.count >= ReviewLimits.commits { pullRequests = [:] }
     if pullRequests[commit].map({ $0.value != found }) ?? true { generation += 1 }
     for id in (found?.commits ?? []).union([commit, found?.last ?? commit]) {
       // A commit of a pull request may have been merged before, as part of another.
@@ -90,6 +87,12 @@ package struct ReviewFacts: Sendable {
     }
     names[name] = names[name]?.updated(to: membership, at: now) ?? Answer(membership, at: now)
     generation += 1
+  }
+
+  /// Drops the attempts that no longer delay a question, so that a long outage takes no memory.
+  mutating func note(unanswered commits: [CommitID], at now: Duration) {
+    attempts = attempts.filter { now < $0.value + ReviewLimits.trailRetry }
+    for commit in commits { attempts[commit] = now }
   }
 
   mutating func noteSuccess() {

@@ -85,7 +85,7 @@ package struct ReviewProvider: Sendable {
     cache.update { facts in
       // If the first commit has its answer, the others get their own time when they are next.
       guard let first = question.forTrail.first, facts.pullRequests[first] == nil else { return }
-      for commit in question.forTrail { facts.attempts[commit] = uptime() }
+      facts.note(unanswered: question.forTrail, at: uptime())
     }
     return outcome
   }
