@@ -137,7 +137,7 @@ final class ReviewedTeam {
   {
     uptime.advance(by: pause)
     let source = GitConfigSource(try GitRepository(git.path, directory: directory), branch: "main")
-    var reconciler: SourceReconciler = SourceReconciler(source: source, target: store, clock: clock)
+    var reconciler = SourceReconciler(source: source, target: store, clock: clock)
     var options = ReconcileOptions(name: Self.name)
     if overriding {
       options.reviewOverride = CommitRecord.Override(by: "ola", reason: "checked")

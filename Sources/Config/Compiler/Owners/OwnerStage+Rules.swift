@@ -21,7 +21,7 @@ extension OwnerStage {
   private mutating func checkDelegation() {
     for text in settings.delegated.all
     where last?.settings.delegated.contains(key: text.utf8) == false {
-      let prefix: ConfigPath = ConfigPath(key: text).folder
+      let prefix = ConfigPath(key: text).folder
       let authors: [Contributor] = attribution.contributors(to: Settings.fileName) {
         _, earlier in earlier.delegated.covers(prefix)
       }
@@ -102,7 +102,7 @@ extension OwnerStage {
 
   /// A change of access needs the owners of all keys that it covers.
   private mutating func checkAccess(exemptingServices: Bool) {
-    let rights: AccessRights = AccessRights(settings.access)
+    let rights = AccessRights(settings.access)
     // For each refused commit, the identities and prefixes whose access has changed since.
     var changedLater: [Int: Set<[ExactText]>] = [:]
     for change in BindingChange.all(from: last?.settings.access, to: settings.access)
@@ -120,7 +120,7 @@ extension OwnerStage {
       let place: SourceSpan =
         settings.accessPlaces.prefixes[change.keys] ?? SourceSpan(file: Settings.accessFileName)
       let deputies: [Owners] = change.deputies.compactMap(owners.owners)
-      let folder: ConfigPath = ConfigPath(key: change.keys.description).folder
+      let folder = ConfigPath(key: change.keys.description).folder
       let concerned: [Owners] =
         change.keys.isFolder
         ? owners.governing(folder) : [owners.owners(of: folder)].compactMap(\.self)
