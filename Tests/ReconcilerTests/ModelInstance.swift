@@ -13,7 +13,8 @@ struct ModelInstance {
   /// - Parameter adjust: changes the record, as flags and the terminal do.
   init(
     name: String, prefix: String, draw: Draw, lease: Int64, isJob: Bool, program: UInt8 = 1,
-    at now: Int64, adjust: (inout ConsumerRecord) -> Void = { _ in }
+    at now: Int64, ttl: Int = MonitoredFleet.leaseSeconds,
+    adjust: (inout ConsumerRecord) -> Void = { _ in }
   ) {
     self.lease = lease
     start = now
@@ -22,8 +23,7 @@ struct ModelInstance {
     record.isJob = isJob ? true : nil
     record.accepted = .init(revision: 1, keys: 1, since: "")
     adjust(&record)
-    var profile = CanaryProfile(
-      name: name, draw: draw, labels: [:], leaseSeconds: MonitoredFleet.leaseSeconds)
+    var profile = CanaryProfile(name: record.stableName, draw: draw, labels: [:], leaseSeconds: ttl)
     profile.isInTerminal = record.isInTerminal
     record.canary = profile
     canary = CanaryState(profile: profile)
@@ -38,7 +38,11 @@ struct ModelInstance {
   }
 
   /// Follows the selection, and reports the program's readiness.
-  mutating func advance(isReady: Bool, in fleet: MonitoredFleet, at now: Int64) throws {
+  ///
+  /// - Parameter acceptsCandidate: false if the program exits at once on the candidate.
+  mutating func advance(
+    isReady: Bool, acceptsCandidate: Bool = true, in fleet: MonitoredFleet, at now: Int64
+  ) throws {
     // A job keeps the keys that it has started with.
     guard record.isJob != true || now == start else { return }
     let selection: Selection? = try fleet.read(CandidateKeys.prefix + record.prefix)
@@ -48,7 +52,7 @@ struct ModelInstance {
       since = nil
       canary.noteLive(isReady ? .accepted : .rejected)
       record.rejected = isReady ? nil : record.accepted
-    } else if isReady {
+    } else if isReady, acceptsCandidate {
       since = since ?? now
       canary.begin()
       canary.accept()
@@ -56,7 +60,7 @@ struct ModelInstance {
     } else {
       since = nil
       canary.begin()
-      canary.reject(because: "not ready", blame: .ifRepeated)
+      canary.reject(because: "not ready", blame: isReady ? .certain : .ifRepeated)
     }
     record.candidate = canary.report
     guard record != published, record.isJob != true || since != nil else { return }

@@ -3,7 +3,6 @@ import RelayCore
 
 /// A relay with the real tables, and the library processes that poll it.
 struct ModelRelay {
-  /// A process that acknowledges each version.
   private struct Library {
     let name: String
     let profile: CanaryProfile
@@ -13,6 +12,8 @@ struct ModelRelay {
 
   private struct Follower {
     let prefix: String
+    /// The version that it has received last, and the one that it uses.
+    var seen: String?
     var version: String?
     var process: Int64?
   }
@@ -31,22 +32,30 @@ struct ModelRelay {
     func redacting(_ reason: String) -> String { reason }
   }
 
-  /// Each round counts as one second, however much time it stands for: a live process polls throughout.
-  private static let lifetime: Duration = .seconds(MonitoredFleet.leaseSeconds)
-
   /// The number of the live version. The candidate has the next one.
   var liveVersion: Int = 1
+  var acceptsCandidate: Bool = true
+  private let ttl: Int
+  private let round: Int
   private let prefixes: [String]
   private let lease: Int64
   /// By a handle, which is the process's name unless several have the same one.
   private var libraries: [String: Library] = [:]
-  private var table = PollTable(lifetime: lifetime, capacity: 10_000)
+  private var table: PollTable
   private var reports = ReportTable()
   private var feed = RosterFeed()
   private var requests: UInt64 = 0
   private var uptime: Duration = .zero
 
-  init(of prefixes: [String] = [MonitoredFleet.api], lease: Int64 = 999) {
+  /// - Parameter round: the seconds that `advance` counts, however much time it stands for: a live process polls
+  ///   throughout.
+  init(
+    of prefixes: [String] = [MonitoredFleet.api], lease: Int64 = 999,
+    ttl: Int = MonitoredFleet.leaseSeconds, round: Int = 1
+  ) {
+    table = PollTable(lifetime: .seconds(ttl), capacity: 10_000)
+    self.ttl = ttl
+    self.round = round
     self.prefixes = prefixes
     self.lease = lease
   }
@@ -61,7 +70,7 @@ struct ModelRelay {
       name: instance,
       profile: CanaryProfile(
         name: ConsumerRecord(instance: instance, prefix: "").stableName, draw: draw, labels: [:],
-        leaseSeconds: MonitoredFleet.leaseSeconds),
+        leaseSeconds: ttl),
       traits: traits, followers: (followed ?? prefixes).map { Follower(prefix: $0) })
     try poll(handle, in: fleet, at: now)
   }
@@ -88,10 +97,14 @@ struct ModelRelay {
   }
 
   /// Lets every server poll, and writes the summary.
-  mutating func advance(in fleet: MonitoredFleet, at now: Int64) throws {
-    uptime += .seconds(1)
+  mutating func advance(polls: Int = 1, in fleet: MonitoredFleet, at now: Int64) throws {
+    uptime += .seconds(round)
     for handle in libraries.keys.sorted() where libraries[handle]?.traits.isJob == false {
-      try poll(handle, in: fleet, at: now)
+      for _ in 0..<polls {
+        let before: [String?]? = libraries[handle]?.followers.map(\.seen)
+        try poll(handle, in: fleet, at: now)
+        if before == libraries[handle]?.followers.map(\.seen) { break }
+      }
     }
     table.forgetSilentInstances(reports: &reports, at: uptime)
     reports.expire(at: uptime)
@@ -126,7 +139,11 @@ struct ModelRelay {
       let (version, terms) = try table.choose(
         from: content(for: follower, of: library, in: fleet, at: now), for: next, reports: &reports,
         confirmed: confirmed, at: uptime)
-      libraries[handle]?.followers[index].version = try version.get().id
+      let id: String = try version.get().id
+      if id != follower.seen, acceptsCandidate || terms.candidate == nil {
+        libraries[handle]?.followers[index].version = id
+      }
+      libraries[handle]?.followers[index].seen = id
       libraries[handle]?.followers[index].process = terms.candidate?.process
     }
   }
@@ -136,7 +153,7 @@ struct ModelRelay {
     let position = Int64(prefixes.firstIndex(of: follower.prefix) ?? 0)
     var request = PollTable.Request(
       from: .init(user: "", subject: follower.prefix, instance: library.name), number: requests,
-      profile: library.profile, verdict: .init(seen: follower.version, using: follower.version),
+      profile: library.profile, verdict: .init(seen: follower.seen, using: follower.version),
       process: follower.process,
       unusedProcess: library.traits.process.map { $0.id << 32 + position }
         ?? 1_000_000 + Int64(requests))
