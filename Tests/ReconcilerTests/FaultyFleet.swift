@@ -194,19 +194,19 @@ struct FaultyFleet {
     lastChange = now
     let slot: Slot = slots[index]
     var process = Process(id: lastID, isWorker: isWorker, start: now)
-    let master: Int64 = slot.processes.first?.id ?? lastID
     let name: String = "\(slot.name):\(lastID)"
-    let draw = Draw(slot.draw.value ^ UInt64(master))
     if kind == .exec {
       process.command = ModelInstance(
-        name: name, prefix: MonitoredFleet.api, draw: draw, lease: lastID, isJob: false, at: now,
+        name: name, prefix: MonitoredFleet.api, draw: slot.draw, lease: lastID, isJob: false,
+        at: now,
         ttl: Self.ttl)
       try process.command?.advance(isReady: true, acceptsCandidate: accepts, in: fleet, at: now)
     } else {
       var traits = InstanceTraits()
       traits.program = "web"
-      traits.process = ProcessIdentity(id: lastID, role: isWorker ? .worker(of: master) : .server)
-      try relay.start(process.handle, named: name, traits: traits, draw: draw, in: fleet, at: now)
+      traits.process = ProcessIdentity(id: lastID, isWorker: isWorker)
+      try relay.start(
+        process.handle, named: name, traits: traits, draw: slot.draw, in: fleet, at: now)
     }
     process.hasStartedOnCandidate = hasCandidate(process)
     slots[index].processes.append(process)
@@ -221,7 +221,7 @@ struct FaultyFleet {
     try process.command?.end(with: farewell, in: fleet, at: now)
     try relay.end(
       process.handle, as: farewell == .silence ? nil : farewell == .crash ? .error : .clean,
-      exit: process.isWorker && farewell == .exit ? .planned : nil, in: fleet, at: now)
+      in: fleet, at: now)
     guard !process.isWorker else { return }
     for worker in slots[index].processes { try end(worker, of: index, as: farewell) }
     slots[index].crashes = now - process.start < Self.bake ? slots[index].crashes + 1 : 1

@@ -27,7 +27,7 @@ struct ModelInstance {
     profile.isInTerminal = record.isInTerminal
     record.canary = profile
     canary = CanaryState(profile: profile)
-    canary.noteLive(.pending)
+    canary.noteStart()
   }
 
   private var markerKey: String { ReservedKeys.trial(of: record.prefix, lease: lease) }
@@ -47,6 +47,7 @@ struct ModelInstance {
     guard record.isJob != true || now == start else { return }
     let selection: Selection? = try fleet.read(CandidateKeys.prefix + record.prefix)
     canary.observe([.init(name: record.prefix, selection: selection, changes: .readable)])
+    canary.advance(to: .seconds(now))
     if let trial: CanaryState.Trial = canary.marker { canary.confirm(marker: trial) }
     if canary.overlay.isEmpty {
       since = nil
@@ -60,9 +61,10 @@ struct ModelInstance {
     } else {
       since = nil
       canary.begin()
-      canary.reject(because: "not ready", blame: isReady ? .certain : .ifRepeated)
+      canary.reject(because: "not ready")
     }
     record.candidate = canary.report
+    record.startedOn = since == nil ? nil : canary.report?.staged
     guard record != published, record.isJob != true || since != nil else { return }
     published = record
     try fleet.put(record, at: ReservedKeys.consumer(of: record.prefix, lease: lease), lease: lease)
@@ -85,9 +87,13 @@ struct ModelInstance {
   func end(with farewell: ReportTable.Farewell, in fleet: MonitoredFleet, at now: Int64) throws {
     fleet.target.remove(ReservedKeys.consumer(of: record.prefix, lease: lease))
     var last: ConsumerRecord = record
-    if since == nil, last.candidate?.verdict != .rejected { last.candidate = nil }
+    if since == nil, last.candidate?.hasFailed != true { last.candidate = nil }
     guard farewell != .silence else { return }
     try enter(last, after: farewell, in: fleet, at: now)
+    if var fault = ProcessFault(of: last, id: lease, after: farewell, hasMarker: since != nil) {
+      fault.time = fleet.now
+      try fleet.put(fault, at: fault.key)
+    }
     guard farewell == .crash, var marker else { return fleet.target.remove(markerKey) }
     marker.crashed = [lease]
     marker.crashes = [TrialMarker.Crash(id: lease, of: record)]

@@ -77,12 +77,12 @@ struct ModelRelay {
 
   /// - Parameter outcome: nil for a process that is killed.
   mutating func end(
-    _ handle: String, as outcome: ConsumerRecord.Outcome?, exit: ConsumerRecord.WorkerExit? = nil,
+    _ handle: String, as outcome: ConsumerRecord.Outcome?, isUnhealthy: Bool = false,
     in fleet: MonitoredFleet, at now: Int64
   ) throws {
     guard var library: Library = libraries.removeValue(forKey: handle), let outcome else { return }
     library.traits.outcome = outcome
-    library.traits.workerExit = exit
+    library.traits.isUnhealthy = isUnhealthy
     for follower in library.followers {
       let last: PollTable.Request = request(of: follower, in: library)
       table.leave(
@@ -106,7 +106,7 @@ struct ModelRelay {
         if before == libraries[handle]?.followers.map(\.seen) { break }
       }
     }
-    table.forgetSilentInstances(reports: &reports, at: uptime)
+    table.forgetSilentInstances(at: uptime)
     reports.expire(at: uptime)
     var attempts: [String: Int64] = [:]
     for prefix in prefixes {
@@ -118,6 +118,7 @@ struct ModelRelay {
     ) { attempts[$0] == nil ? nil : .all }
     let changes: RosterFeed.Changes = feed.changes(
       for: summary, now: (time: now, revision: fleet.revision))
+    for fault in feed.faults(in: summary, now: fleet.now) { try fleet.put(fault, at: fault.key) }
     for (key, entry) in changes.sorted(by: { $0.key < $1.key }) {
       try fleet.replace(key, with: entry)
     }

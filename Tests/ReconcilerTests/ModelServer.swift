@@ -40,9 +40,8 @@ struct ModelServer {
     var traits = InstanceTraits()
     traits.program = program
     traits.parent = kind == .single ? nil : pod.name + ":1"
-    let role: ProcessIdentity.Role =
-      process.isWorker ? master.map { .worker(of: $0.id) } ?? .sibling : .server
-    traits.process = ProcessIdentity(id: process.id, role: role)
+    traits.process = ProcessIdentity(id: process.id, isWorker: process.isWorker)
+    traits.server = process.isWorker ? master?.id : nil
     return traits
   }
 }

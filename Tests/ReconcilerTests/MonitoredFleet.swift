@@ -30,6 +30,8 @@ struct MonitoredFleet {
   var failing: Set<String> = []
   private(set) var requests: [CheckRequest] = []
   private(set) var hasWokenLoop: Bool = false
+  /// The leases of all instances that have had the candidate.
+  private(set) var exposed: Set<Int64> = []
 
   static func commit(_ number: Int) -> CommitID {
     CommitID(String(repeating: String(number), count: 40))!
@@ -177,9 +179,10 @@ struct MonitoredFleet {
     return state.trial
   }
 
-  private func respond() throws {
+  private mutating func respond() throws {
     for (lease, records) in instances where !dead.contains(lease) && verdicts[lease] != .pending {
       guard let trial: CanaryState.Trial = try trial(of: lease) else { continue }
+      exposed.insert(lease)
       for var record in records where trial.prefixes.contains(record.prefix) {
         record.candidate = CandidateReport(
           of: trial.selection, verdict: verdicts[lease] ?? .accepted, reason: "too many replicas")
@@ -198,6 +201,9 @@ struct MonitoredFleet {
     successor.rollout.selectionTTL = selectionTTL
     monitor = RolloutMonitor(successor, source: "acme")
   }
+
+  /// The reconciler's clock, in seconds since 1970.
+  var now: Int64 { time.uptime.withLock { $0.components.seconds } }
 
   func skip(seconds: Int) { time.uptime.withLock { $0 += .seconds(seconds) } }
 

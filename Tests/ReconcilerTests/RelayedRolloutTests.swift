@@ -89,7 +89,7 @@ struct RelayedRolloutTests {
 
   enum Incident: CaseIterable { case crash, silence, deathWithItsRelay, exit, move }
 
-  @Test(arguments: Incident.allCases) func onlyACrashedCanaryFailsAtOnce(after incident: Incident)
+  @Test(arguments: Incident.allCases) func onlyALostCanaryIsASetback(after incident: Incident)
     async throws
   {
     var fleet: MonitoredFleet = try MonitoredFleet(
@@ -112,7 +112,11 @@ struct RelayedRolloutTests {
     }
     for index in relays.indices { try relays[index].write(to: fleet) }
     try await Self.run(&fleet, with: &relays, seconds: 2)
-    #expect(try fleet.record.failure?.signal == (incident == .crash ? .crashed : nil))
-    #expect(try incident != .crash || fleet.record.reason?.contains("canary i1 ") == true)
+    let setback: FaultRecord.Setback? = try fleet.record.prefixes[0].faults?.lastSetback
+    let kinds: [Incident: ProcessFault.Kind] = [
+      .crash: .crash, .silence: .silence, .deathWithItsRelay: .silence,
+    ]
+    #expect(try fleet.record.failure == nil && setback?.kind == kinds[incident])
+    #expect(setback == nil || setback?.instance == "i1")
   }
 }

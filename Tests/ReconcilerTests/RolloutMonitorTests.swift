@@ -35,10 +35,9 @@ private let web: String = "/production/web/"
   @Test(arguments: [(1.0, 10, 1), (1, 101, 2), (7, 100, 7), (0.1, 1000, 1), (99.9, 10, 10)])
   func roundsSharesUp(percent: Double, count: UInt64, selected: UInt64) {
     let instances: [CanaryCensus.Instance] = (1...count).reversed().map {
-      CanaryCensus.Instance(
-        lease: Int64($0), reporter: Int64($0), server: Int64($0), isWorker: false,
-        record: .init(of: ConsumerRecord(instance: "", prefix: "/")), folders: [],
-        profile: CanaryProfile(name: "", draw: Draw($0), labels: [:], leaseSeconds: 1))
+      var record = ConsumerRecord(instance: "", prefix: "/")
+      record.canary = CanaryProfile(name: "", draw: Draw($0), labels: [:], leaseSeconds: 1)
+      return CanaryCensus.Instance([.init(id: Int64($0), of: record)])
     }
     let choice = CanaryChoice(for: Fleet.step(percent), among: instances, after: nil)
     #expect(choice.entry.threshold == Draw(selected))

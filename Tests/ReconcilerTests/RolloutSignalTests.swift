@@ -9,7 +9,7 @@ private typealias Fleet = MonitoredFleet
 private let web: String = "/production/web/"
 
 @Suite struct RolloutSignalTests {
-  @Test func aRejectionWithdrawsAndRejectsItsCommitAtOnce() async throws {
+  @Test func aRejectedRetryWithdrawsAndRejectsItsCommitAtOnce() async throws {
     var fleet: Fleet = try Fleet(changes: [[web], [Fleet.api]])
     try fleet.start(20, following: [web])
     fleet.verdicts[20] = .rejected
@@ -20,16 +20,6 @@ private let web: String = "/production/web/"
     let rejections: String = ReservedKeys.rejections(of: "acme")
     #expect(try fleet.keys(under: rejections) == [rejections + Fleet.commit(1).text])
     #expect(fleet.hasWokenLoop)
-  }
-
-  @Test func aCrashFailsAndItsMarkerIsDeleted() async throws {
-    var fleet: Fleet = try Fleet()
-    try await fleet.settle()
-    try fleet.crash(1)
-    fleet.restartMonitor()
-    try await fleet.settle()
-    #expect(try fleet.record.failure?.signal == .crashed)
-    #expect(try fleet.keys(under: ReservedKeys.consumers()).count == 9)
   }
 
   @Test func aReplacementMustRunForTheWholeBake() async throws {
@@ -43,19 +33,6 @@ private let web: String = "/production/web/"
     #expect(try fleet.record.phase == .passed)
   }
 
-  @Test func aCandidateThatEndsEachCanaryCleanlyReachesOnlyThree() async throws {
-    var fleet: Fleet = try Fleet()
-    for lease: Int64 in 1...3 {
-      try await fleet.run(seconds: 1)
-      #expect(try fleet.canaries == [lease])
-      fleet.exit(lease)
-    }
-    try await fleet.settle()
-    #expect(try fleet.record.failure?.signal == .crashed)
-    #expect(try fleet.record.reason?.hasPrefix("3 canaries of /production/api/ exited") == true)
-    #expect(try fleet.canaries.isEmpty)
-  }
-
   @Test func aDeploymentThatReplacesEveryCanaryFailsNothing() async throws {
     var fleet: Fleet = try Fleet(steps: [Fleet.step(1, bake: 30)])
     for first: Int64 in [1, 4, 7] {
@@ -66,7 +43,7 @@ private let web: String = "/production/web/"
         try await fleet.run(seconds: 1)
       }
     }
-    try await fleet.run(seconds: 30)
+    try await fleet.run(seconds: 30 + 4 * Fleet.leaseSeconds)
     #expect(try fleet.record.phase == .passed)
   }
 
@@ -86,18 +63,6 @@ private let web: String = "/production/web/"
     fleet.dead = [2]
     try await fleet.run(seconds: 40)
     #expect(try fleet.record.phase == .stalled)
-  }
-
-  @Test func neitherRestartsNorReplacementsDiluteACrash() async throws {
-    var fleet: Fleet = try Fleet(count: 2) { $0.maxFailedPercent = 50 }
-    try fleet.start(11) {
-      $0.instance = "i1"
-      $0.canary?.draw = Draw(1)
-    }
-    try await fleet.settle()
-    try fleet.crash(1)
-    try await fleet.settle()
-    #expect(try fleet.record.failure?.signal == .crashed)
   }
 
   @Test func silenceStallsAndThenFails() async throws {

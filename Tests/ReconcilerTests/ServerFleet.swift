@@ -27,8 +27,8 @@ struct ServerFleet {
   private var restartTime: Int64 = 0
   private var deployment: (time: Int64, pods: [String]) = (0, [])
   private var lastID: Int64 = 10_000
-  /// The rollout starts at 0.
-  private var now: Int64 = -4 * tick
+  /// The rollout starts at 0, once the fault log shows how often workers are recycled.
+  private var now: Int64 = -6 * bake
 
   init(seed: UInt64, harm: Harm?) throws {
     self.harm = harm
@@ -59,9 +59,9 @@ struct ServerFleet {
         try await fleet.settle(rounds: 2)
         let record: RolloutRecord = try fleet.record
         if [.passed, .failed].contains(record.phase) || now >= Self.deadline { return record }
-        fleet.skip(seconds: Int(Self.tick))
         try disturb()
       }
+      fleet.skip(seconds: Int(Self.tick))
       now += Self.tick
     }
   }
@@ -88,9 +88,9 @@ struct ServerFleet {
     for process in server.kind == .single ? server.processes : server.workers {
       if let harm, server.program == victim, process.since.map({ now >= $0 + delay }) == true {
         let outcomes: [Harm: ConsumerRecord.Outcome] = [.crash: .error, .unhealthyExit: .clean]
-        try end(process, of: index, as: outcomes[harm], exit: harm == .crash ? nil : .unhealthy)
+        try end(process, of: index, as: outcomes[harm], isUnhealthy: harm != .crash)
       } else if process.isWorker, number(in: 1...100) <= server.recycling {
-        try end(process, of: index, as: .clean, exit: .planned)
+        try end(process, of: index, as: .clean)
       }
     }
     if server.kind != .spawning, servers[index].master == nil {
@@ -120,15 +120,16 @@ struct ServerFleet {
 
   private mutating func end(
     _ process: ModelServer.Process, of index: Int, as outcome: ConsumerRecord.Outcome?,
-    exit: ConsumerRecord.WorkerExit?
+    isUnhealthy: Bool = false
   ) throws {
     servers[index].processes.removeAll { $0.id == process.id }
-    try relays[process.relay].end(process.handle, as: outcome, exit: exit, in: fleet, at: now)
+    try relays[process.relay].end(
+      process.handle, as: outcome, isUnhealthy: isUnhealthy, in: fleet, at: now)
   }
 
   private mutating func stop(server index: Int) throws {
     for process in servers[index].processes.reversed() {
-      try end(process, of: index, as: .clean, exit: process.isWorker ? .planned : nil)
+      try end(process, of: index, as: .clean)
     }
     servers[index].lastPID = 0
     servers[index].nextStart = now + Self.tick * number(in: 1...3)
@@ -154,7 +155,7 @@ struct ServerFleet {
     // Under a memory limit, uWSGI can't tell a reload from that limit.
     if now == restartTime + 2 * Self.tick {
       for worker in servers[0].workers.prefix(harm == nil ? .max : 1) {
-        try end(worker, of: 0, as: .clean, exit: .unhealthy)
+        try end(worker, of: 0, as: .clean, isUnhealthy: true)
       }
     }
     guard now >= deployment.time, now % (4 * Self.tick) == 0,

@@ -47,26 +47,56 @@ struct CanaryStateTests {
     #expect(state.report?.verdict == .accepted)
   }
 
-  @Test mutating func aRejectionLastsForItsAttemptAndTheMarkerUntilTheReturn() throws {
+  /// Rejects the candidate, returns to the live keys, and gets it again.
+  private mutating func retry() throws {
+    state.reject(because: "busy")
+    state.noteLive(.accepted)
+    state.advance(to: .zero)
+    state.advance(to: CanaryState.retryPause)
+    state.confirm(marker: try #require(state.marker))
+    state.begin()
+  }
+
+  @Test mutating func aRetryNeedsTenSecondsOfReadinessOnTheLiveKeys() throws {
     try begin([prefix()])
+    state.reject(because: "busy")
+    state.advance(to: .seconds(50))
+    state.noteLive(.accepted)
+    state.advance(to: .seconds(100))
+    state.noteLive(.rejected)
+    state.noteLive(.accepted)
+    state.advance(to: .seconds(105))
+    state.advance(to: .seconds(114))
+    #expect(state.marker == nil && state.deadline == .seconds(115))
+    #expect(state.report?.verdict == .pending && state.report?.hasFailed == true)
+    state.advance(to: .seconds(115))
+    state.confirm(marker: try #require(state.marker))
+    state.begin()
+    state.accept()
+    #expect(state.report?.verdict == .accepted && state.report?.hasFailed == false)
+  }
+
+  @Test mutating func aRejectedRetryLastsForItsAttemptAndTheMarkerUntilTheReturn() throws {
+    try begin([prefix()])
+    try retry()
     state.reject(because: "no")
     #expect(state.report?.reason == "no" && state.overlay.isEmpty && state.marker != nil)
     state.noteLive(.accepted)
     state.observe([try prefix(threshold: 200)])
-    #expect(state.report?.verdict == .rejected && state.marker == nil)
+    #expect(state.report?.verdict == .rejected && state.marker == nil && state.deadline == nil)
     state.observe([try prefix(attempt: 2)])
     #expect(state.report?.verdict == .pending && state.marker?.selection.attempt == 2)
   }
 
-  @Test mutating func aLateRejectionWaitsForTheVerdictOnTheLiveKeys() throws {
+  @Test mutating func aRejectionWaitsForTheVerdictOnTheLiveKeys() throws {
     try begin([prefix()])
-    state.accept()
+    try retry()
     state.reject(because: "disk full")
     #expect(state.report?.verdict == .pending)
     state.noteLive(.rejected)
     #expect(state.report?.verdict == .rejected)
     state.noteLive(.accepted)
-    #expect(state.report?.verdict == .pending && state.marker != nil)
+    #expect(state.report?.verdict == .pending && state.deadline != nil)
   }
 
   @Test mutating func theNextCandidateNeedsAReturnAndItsOwnMarker() throws {
@@ -109,9 +139,9 @@ struct CanaryStateTests {
     state.observe([try prefix()])
     state.disconnect(at: .seconds(100))
     state.disconnect(at: .seconds(200))
-    state.expire(at: .seconds(399))
+    state.advance(to: .seconds(399))
     #expect(state.overlay == ["/a/"])
-    state.expire(at: .seconds(400))
+    state.advance(to: .seconds(400))
     #expect(state.overlay.isEmpty && state.report == nil)
   }
 

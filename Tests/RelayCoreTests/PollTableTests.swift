@@ -65,7 +65,7 @@ struct PollTableTests {
     var reports = ReportTable()
     for number: UInt64 in [1, 2] {
       var poll: PollTable.Request = request(number, seen: nil, from: "pod:1")
-      poll.traits.process = ProcessIdentity(id: Int64(number), role: .server)
+      poll.traits.process = ProcessIdentity(id: Int64(number), isWorker: false)
       _ = try table.choose(from: Content(), for: poll, reports: &reports, confirmed: 0, at: .zero)
     }
     #expect(reports.ownRecords.map(\.process?.id).count == 2 && farewells(in: reports).isEmpty)

@@ -14,14 +14,21 @@ struct PollingInstanceTests {
     name: "api-1", prefix: "/app/",
     profile: CanaryProfile(name: "api-1", labels: [:], leaseSeconds: 30))
   private var verdict: PollingInstance.Verdict = PollingInstance.Verdict()
+  private var now: Duration = .zero
+  private var isOnline: Bool = true
 
   private var record: ConsumerRecord { instance.report.records[0] }
 
   /// Polls as a service does, and returns the size that it has received; nil if the request would wait.
   @discardableResult
   private mutating func poll(rejecting reason: String? = nil) throws -> String? {
-    let version: PrefixContent.Version = try instance.choose(from: store.content, after: verdict)
-      .get()
+    var request = PollTable.Request(
+      from: .init(user: "", subject: "/app/", instance: "api-1"), number: 1,
+      profile: instance.canary.profile, verdict: verdict, process: nil, unusedProcess: 1)
+    request.isOnline = isOnline
+    let version: PrefixContent.Version = try instance.choose(
+      from: store.content, for: request, isNew: true, at: now
+    ).get()
     guard version.tag != verdict.seen else { return nil }
     verdict = .init(
       seen: version.tag, using: reason == nil ? version.tag : verdict.using, reason: reason)
@@ -53,14 +60,42 @@ struct PollingInstanceTests {
     #expect([record.accepted?.revision, record.rejected?.revision] == [4, nil])
   }
 
-  @Test mutating func aRejectedCandidateIsReplacedByTheLiveVersion() throws {
-    try startTrial(rejecting: "hush-next is no better than hush-live")
+  @Test mutating func aRejectedCandidateIsReplacedByTheLiveVersionAndRetriedOnce() throws {
+    try startTrial(rejecting: "busy")
     #expect(try poll() == "1")
+    #expect(try poll() == nil)
+    #expect(record.candidate?.verdict == .pending && instance.report.markers == [])
+    now += CanaryState.retryPause
+    #expect(try poll() == nil)
+    instance.confirmMarkers()
+    #expect(try poll(rejecting: "hush-next is no better than hush-live") == "2")
+    #expect(try poll() == "1")
+    #expect(try poll() == nil)
+    now += CanaryState.retryPause
     #expect(record.candidate?.verdict == .rejected)
     #expect(record.candidate?.reason?.contains("hush") == false)
     #expect(record.rejected == nil)
     #expect(try poll() == nil)
     #expect(instance.report.markers == [])
+  }
+
+  @Test(arguments: [true, false])
+  mutating func aCanaryStartsOnTheCandidateUnlessTheRelayIsOffline(isOnline: Bool) throws {
+    self.isOnline = isOnline
+    try store.stage(["/app/size": "+2"])
+    #expect(try poll() == (isOnline ? "2" : "1"))
+    try poll()
+    #expect((record.startedOn != nil) == isOnline && instance.report.markers.count == 1)
+  }
+
+  @Test(arguments: [true, false])
+  mutating func aStartOnACandidateIsRememberedUnlessThatGoesLive(goesLive: Bool) throws {
+    try store.stage(["/app/size": "+2"])
+    for _ in 0..<2 { try poll() }
+    store.unstage()
+    if goesLive { store.commit(["/app/size": "2"]) }
+    for _ in 0..<2 { try poll() }
+    #expect(record.candidate == nil && (record.startedOn == nil) == goesLive)
   }
 
   @Test mutating func aCanaryAnswersRollCallsAndKeepsItsMarkerUntilItIsBack() throws {

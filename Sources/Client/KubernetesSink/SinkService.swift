@@ -30,6 +30,7 @@ package struct SinkService: Sendable {
       settings.secrets = sink.secrets
       settings.mayBeCanary = sink.isCanary
       settings.isPermanent = true
+      settings.restartsService = !sink.workloads.isEmpty
       settings.startsFromStaleKeys = false
       settings.logger[metadataKey: "sink"] = "\(sink.name)"
       let writer = SinkWriter(

@@ -216,8 +216,7 @@ type Rollout = {
     prefix: string;
     canaries?: { instance: string; since: number }[];
     provenBy?: string;
-    exits?: number;
-    otherExits?: number;
+    faults: { setbacks: number };
   } & Record<'instances' | 'unsupported' | 'selected' | 'accepted' | 'rejected' | 'lost', number>)[];
   checks: {
     name: string;
@@ -235,6 +234,7 @@ type RolloutSummary = { phase: Rollout['phase']; headline: string; commit: Stage
 type RolloutPage = {
   summary?: RolloutSummary;
   rollout?: Rollout;
+  untested: string[];
   canaries: {
     instance: string;
     prefix: string;

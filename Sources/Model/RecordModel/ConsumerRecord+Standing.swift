@@ -14,14 +14,6 @@ extension ConsumerRecord {
     case serving
   }
 
-  /// A worker's word on its clean exit.
-  package enum WorkerExit: String, Sendable {
-    /// The exit says nothing about the keys.
-    case planned
-    /// The worker has timed out, has exceeded a memory limit, or had an unfinished task.
-    case unhealthy
-  }
-
   package var standing: Standing {
     if isStopping == true { return .stopping }
     if isVisitor == true { return .visitor }
@@ -41,15 +33,6 @@ extension ConsumerRecord {
     case .stopping: .exit
     case .ended: .crash
     case .visitor, .job, .serving: nil
-    }
-  }
-
-  /// Nil except in the last record of a worker.
-  package var workerExit: WorkerExit? {
-    get { isPlannedExit == true ? .planned : isUnhealthyExit == true ? .unhealthy : nil }
-    set {
-      isPlannedExit = newValue == .planned ? true : nil
-      isUnhealthyExit = newValue == .unhealthy ? true : nil
     }
   }
 

@@ -54,12 +54,7 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
   package var outcome: Outcome?
   /// Nil unless the instance is a library that sends an ID.
   package var process: ProcessIdentity?
-  /// See `workerExit`.
-  var isPlannedExit: Bool?
-  var isUnhealthyExit: Bool?
-  /// The ids of the workers that have recently made a planned exit; only in a relay's summary during a rollout.
-  package var plannedExits: [Int64]?
-  /// The same for unhealthy exits.
+  /// The ids of the workers that have recently made an unhealthy exit. A relay of 0.15.0 lists them instead of logging faults.
   package var unhealthyExits: [Int64]?
   /// True for a process in a terminal's foreground, unless a flag or an option has declared its program or instance.
   package var isInTerminal: Bool?
@@ -75,6 +70,8 @@ public struct ConsumerRecord: Hashable, Sendable, Codable {
   package var canary: CanaryProfile?
   /// The instance's verdict on the candidate for which it is selected; nil if it is not selected.
   package var candidate: CandidateReport?
+  /// The candidate with which the process has started; nil if it started on live keys, or those have its values now.
+  package var startedOn: StagedCommit?
   /// The instances of a relay's summary; nil in the record of a single instance. Readers get `expanded(lease:)`.
   package var groups: [ConsumerGroup]?
   /// The relay whose summary has this record; nil if the instance has written it.
@@ -152,12 +149,15 @@ extension ConsumerRecord {
       .sorted { ($0.prefix, $0.instance) < ($1.prefix, $1.instance) }
   }
 
-  /// Returns the running jobs that have started on a candidate, by prefix and instance.
-  package static func jobsOnCandidates(in items: [(key: [UInt8], value: [UInt8], lease: Int64)])
+  /// The candidate whose values the process may use until it exits.
+  package var startingCandidate: StagedCommit? { isJob == true ? candidate?.staged : startedOn }
+
+  /// Returns the running processes that have started on a candidate, by prefix and instance.
+  package static func startedOnCandidates(in items: [(key: [UInt8], value: [UInt8], lease: Int64)])
     -> [ConsumerRecord]
   {
     items.flatMap { identified(key: $0.key, value: $0.value, lease: $0.lease) }.map(\.record)
-      .filter { $0.isJob == true && $0.candidate != nil && $0.farewell == nil }
+      .filter { $0.startingCandidate != nil && $0.farewell == nil }
       .sorted { ($0.prefix, $0.instance) < ($1.prefix, $1.instance) }
   }
 
@@ -171,7 +171,8 @@ extension ConsumerRecord {
   /// Returns the record or the summary in one key of the consumers' folder; nil if it has neither.
   package static func stored(key: [UInt8], value: [UInt8], lease: Int64) -> ConsumerRecord? {
     // A service may write into its own folder. Anything but a record of that folder's prefix is no consumer.
-    guard lease != 0, var record: ConsumerRecord = try? ReservedKeys.decode(from: value),
+    guard lease != 0, !RecentInstance.isKey(key),
+      var record: ConsumerRecord = try? ReservedKeys.decode(from: value),
       key.elementsEqual(ReservedKeys.consumer(of: record.prefix, lease: lease).utf8)
     else { return nil }
     record.commits = nil

@@ -13,19 +13,19 @@ package struct InstanceTraits: Sendable {
   package var parent: String?
   /// Nil except in a sign-off, and for a library of 0.13.0.
   package var outcome: ConsumerRecord.Outcome?
-  package var workerExit: ConsumerRecord.WorkerExit?
+  /// True in the sign-off of a worker that has timed out, has exceeded a memory limit, or had an unfinished task.
+  package var isUnhealthy: Bool = false
   /// Nil for a client that sends no ID.
   package var process: ProcessIdentity?
+  /// The ID of a worker's server, if it knows that.
+  package var server: Int64?
 
   package init() {}
 
   /// Returns true if this process names another as its parent, and no ID contradicts that.
   func mayBeChild(of other: InstanceTraits) -> Bool {
     guard parent != nil, parent == other.parent else { return false }
-    switch process?.role {
-    case nil, .sibling: return true
-    case .server: return false
-    case .worker(let server): return server == other.process?.id
-    }
+    guard let process else { return true }
+    return process.isWorker && (server == nil || server == other.process?.id)
   }
 }

@@ -31,6 +31,8 @@ extension PollTable {
     var verdict: PollingInstance.Verdict
     var process: Int64?
     var unusedProcess: Int64
+    /// False if the relay is out of sync, so that its candidate may have been withdrawn.
+    package var isOnline: Bool = true
     package var traits = InstanceTraits() {
       didSet { name.process = traits.process?.id }
     }
@@ -56,7 +58,7 @@ extension PollTable {
   package struct Terms: Sendable {
     /// Nil for a live version.
     package var candidate: (commit: CommitID, process: Int64)?
-    /// The time after its arrival at which the request must end, so that the instance shows that it is alive.
+    /// The time after its arrival at which the request must end, so that the instance shows that it is alive, or retries.
     package var longestWait: Duration?
     /// The version of the reports that the store must have before the instance gets the candidate.
     package var awaitedReports: UInt64?

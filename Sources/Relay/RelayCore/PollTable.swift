@@ -19,14 +19,18 @@ package struct PollTable: Sendable {
     var markers: (sent: [TrialMarker], version: UInt64)?
   }
 
-  /// The processes that may be restarts of each other.
-  private struct Namesake: Hashable, Sendable {
-    let name: Name
+  /// The key that the processes of one instance share.
+  private struct Family: Hashable, Sendable {
+    let user: String
+    let subject: ExactText
+    let draw: Draw
     let program: String?
 
-    init(_ name: Name, traits: InstanceTraits) {
-      self.name = name.withoutProcess
-      program = traits.program
+    init(_ name: Name, _ tracked: Tracked) {
+      user = name.user
+      subject = name.subject
+      draw = tracked.instance.canary.profile.draw
+      program = tracked.traits.program
     }
   }
 
@@ -43,8 +47,8 @@ package struct PollTable: Sendable {
   private var coveredByParent: [Name: Duration] = [:]
   /// The ID of the latest worker with each name, by which its parent signs it off.
   private var workers: [Name: Int64] = [:]
-  /// The latest start of a process with an ID.
-  private var starts: [Namesake: Duration] = [:]
+  /// The processes of each instance. Some may have left.
+  private var families: [Family: Set<Name>] = [:]
   private var sequence: UInt64 = 0
   package private(set) var isClosed: Bool = false
 
@@ -70,18 +74,21 @@ package struct PollTable: Sendable {
     if let markers = tracked.markers, markers.version <= confirmed {
       tracked.instance.confirmMarkers()
     }
-    tracked.instance.adopt(request.traits)
+    tracked.instance.adopt(request.traits, id: tracked.reporter.id)
     tracked.traits = request.traits
+    families[Family(request.name, tracked), default: []].insert(request.name)
     if request.traits.process?.isWorker == true {
       workers[request.name.withoutProcess] = request.name.process
     }
     let isNew: Bool = exchange(&tracked.request, with: request.number) != request.number
     let attempt: Int64? = content.staged?.selection?.attempt
     if isNew { tracked.arrival = (now, attempt) }
-    let version = tracked.instance.choose(
-      from: content, after: request.verdict, isNewRequest: isNew)
+    let version = tracked.instance.choose(from: content, for: request, isNew: isNew, at: now)
     let report: ConsumerReport = tracked.instance.report
     file(report, from: tracked.reporter, in: &reports, lasting: lifetime, at: now)
+    if case .success(let sent) = version, sent.id != request.verdict.seen {
+      reports.noteDelivery(to: tracked.reporter)
+    }
     if report.markers != tracked.markers?.sent {
       tracked.markers = report.markers.isEmpty ? nil : (report.markers, reports.version)
     }
@@ -113,7 +120,8 @@ package struct PollTable: Sendable {
     at now: Duration
   ) {
     guard var tracked: Tracked = instances[request.name], !tracked.hasLeft else { return }
-    tracked.instance.adopt(request.traits)
+    tracked.instance.adopt(request.traits, id: tracked.reporter.id)
+    let fault: ProcessFault.Kind? = fault(of: tracked, leavingBy: request, as: farewell)
     if tracked.instance.canary.report?.verdict == .rejected {
       file(
         tracked.instance.report, from: tracked.reporter, in: &reports,
@@ -124,28 +132,21 @@ package struct PollTable: Sendable {
         && request.verdict.seen == tracked.instance.sentCandidate
       file(
         tracked.instance.report, from: tracked.reporter, in: &reports, lasting: lifetime, at: now)
-      reports.remove(tracked.reporter, after: hasRejected ? .crash : farewell)
+      reports.remove(
+        tracked.reporter, after: hasRejected ? .crash : farewell, as: hasRejected ? nil : fault)
     } else {
-      leaveLiveKeys(tracked, after: request, reports: &reports, at: now)
+      leaveLiveKeys(tracked, after: request, as: fault, reports: &reports, at: now)
     }
     // The entry stays, so that a request that is still open can't bring the instance back.
     instances[request.name]?.request = request.number
     instances[request.name]?.hasLeft = true
   }
 
-  /// Forgets the instances that have fallen silent. Call it before their reports expire.
-  ///
-  /// A silent canary has crashed if a process with its name and program has started since its last request.
-  package mutating func forgetSilentInstances(reports: inout ReportTable, at now: Duration) {
-    for (name, tracked) in instances
-    where now - tracked.heardAt >= lifetime && !tracked.hasLeft
-      && tracked.instance.canary.given != nil
-    {
-      let start: Duration? = starts[Namesake(name, traits: tracked.traits)]
-      if start ?? .zero > tracked.arrival.time { reports.remove(tracked.reporter, after: .crash) }
-    }
-    starts = starts.filter { now - $0.value < lifetime * 2 }
+  /// Forgets the instances that have fallen silent.
+  package mutating func forgetSilentInstances(at now: Duration) {
     instances = instances.filter { now - $0.value.heardAt < lifetime }
+    families = families.mapValues { $0.filter { instances[$0]?.hasLeft == false } }
+      .filter { !$0.value.isEmpty }
     workers = workers.filter { instances[$0.key.with(process: $0.value)] != nil }
     coveredByParent = coveredByParent.filter { now - $0.value < lifetime }
   }
@@ -174,10 +175,11 @@ package struct PollTable: Sendable {
 
   /// Files an exit against the live keys, even if the instance was about to get a candidate.
   private mutating func leaveLiveKeys(
-    _ tracked: Tracked, after request: Request, reports: inout ReportTable, at now: Duration
+    _ tracked: Tracked, after request: Request, as fault: ProcessFault.Kind?,
+    reports: inout ReportTable, at now: Duration
   ) {
     var records: [ConsumerRecord] = tracked.instance.report.records
-    records[0].candidate = nil
+    if records[0].candidate?.hasFailed != true { records[0].candidate = nil }
     let traits: InstanceTraits = request.traits
     file(
       ConsumerReport(records: records), from: tracked.reporter, in: &reports, lasting: lifetime,
@@ -188,7 +190,20 @@ package struct PollTable: Sendable {
       case .clean where traits.isJob: .completion
       default: .exit
       }
-    reports.remove(tracked.reporter, after: farewell)
+    reports.remove(tracked.reporter, after: farewell, as: fault)
+  }
+
+  /// Returns the fault that a sign-off is, where the record doesn't show it.
+  private func fault(
+    of tracked: Tracked, leavingBy request: Request, as farewell: ReportTable.Farewell
+  ) -> ProcessFault.Kind? {
+    if farewell == .crash { return .crash }
+    if request.traits.isUnhealthy { return .unhealthy }
+    // If only its workers follow the keys, a server stops with the last of them.
+    let hasOthers: Bool = families[Family(request.name, tracked), default: []].contains {
+      $0 != request.name && instances[$0]?.hasLeft == false
+    }
+    return tracked.instance.isWorker && !hasOthers && !request.traits.isJob ? .stop : nil
   }
 
   /// Removes the workers of a parent that signs off, since some servers end them without their exit handlers. One that
@@ -237,9 +252,6 @@ package struct PollTable: Sendable {
   {
     let hasID: Bool = request.name.process != nil
     let process: Int64 = hasID ? request.unusedProcess : request.process ?? request.unusedProcess
-    if hasID, request.verdict.seen == nil, instances[request.name] == nil {
-      starts[Namesake(request.name, traits: request.traits)] = now
-    }
     if coveredByParent.removeValue(forKey: request.name) != nil
       || hasID && instances[request.name]?.hasLeft == true
     {
@@ -254,10 +266,12 @@ package struct PollTable: Sendable {
       {
         return known
       }
-      // A restart with the candidate is a crash. The marker stays, and the instance starts again on the live keys.
-      let isCrash: Bool = known.instance.canary.given != nil && !hasMoved
+      // The previous process has not signed off. A client that has no version yet looks like a restart with each request.
+      let isLost: Bool =
+        !hasMoved
+        && (known.instance.canary.given != nil || hasRestarted && known.instance.hasAcceptedKeys)
       if process != known.reporter.id {
-        reports.remove(known.reporter, after: isCrash ? .crash : .handover)
+        reports.remove(known.reporter, after: isLost ? .silence : .handover)
       }
     }
     return Tracked(
@@ -286,6 +300,9 @@ package struct PollTable: Sendable {
       } else if tracked.arrival.time - tracked.startedAt < lifetime {
         terms.longestWait = lifetime / 3
       }
+    }
+    if let retry: Duration = canary.retryTime.map({ max(.zero, $0 - tracked.arrival.time) }) {
+      terms.longestWait = min(retry, terms.longestWait ?? retry)
     }
     return terms
   }

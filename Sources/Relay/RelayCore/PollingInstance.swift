@@ -23,6 +23,8 @@ package struct PollingInstance: Sendable {
   /// The last live version that was sent, which the service may acknowledge after the next change.
   private var sentLive: (tag: String, position: ConsumerRecord.Position)?
   private(set) var sentCandidate: String?
+  /// The candidate that was the service's first version, until it is rejected or goes live.
+  private var firstCandidate: String?
   private var hasSentSecrets: Bool = false
   /// The roll call at the arrival of the last request. A request that was already waiting proves no life.
   private var rollCall: Int?
@@ -39,15 +41,20 @@ package struct PollingInstance: Sendable {
   /// True if the relay knows which live keys the service has had last.
   var hasKnownKeys: Bool { (record.rejected ?? record.accepted)?.revision ?? 0 > 0 }
 
-  mutating func adopt(_ traits: InstanceTraits) {
+  var hasAcceptedKeys: Bool { record.accepted != nil }
+  /// True if a server has started the process.
+  var isWorker: Bool { record.process?.isWorker == true }
+
+  /// - Parameter id: the ID for a worker that names only its parent.
+  mutating func adopt(_ traits: InstanceTraits, id: Int64) {
     record.program = ProgramTag(declared: traits.program, isJob: traits.isJob)
     record.programName = traits.program
     record.isJob = traits.isJob ? true : nil
     record.isInTerminal = traits.isInTerminal ? true : nil
     record.certificateExpiry = traits.certificateExpiry
     record.outcome = traits.outcome
-    record.workerExit = traits.workerExit
-    record.process = traits.process
+    let hasParent: Bool = traits.parent != nil && traits.parent != record.instance
+    record.process = traits.process ?? (hasParent ? ProcessIdentity(id: id, isWorker: true) : nil)
   }
 
   var report: ConsumerReport {
@@ -55,6 +62,7 @@ package struct PollingInstance: Sendable {
     record.canary = mayBeCanary ? canary.profile : nil
     record.candidate = canary.report
     record.candidate?.rollCall = rollCall
+    if firstCandidate == nil { record.startedOn = nil }
     let markers: [TrialMarker] = canary.marker?.markers(of: record.instance) ?? []
     return ConsumerReport(records: [record], markers: markers.filter { $0.prefix == record.prefix })
   }
@@ -79,18 +87,21 @@ package struct PollingInstance: Sendable {
   /// Takes a request's verdict, and returns the version that the service must have. The caller sends it unless the
   /// service has seen it.
   mutating func choose<Content: PollContent>(
-    from content: Content, after verdict: Verdict, isNewRequest: Bool = true
-  )
-    -> Result<Content.Version, Content.Problem>
-  {
+    from content: Content, for request: PollTable.Request, isNew isNewRequest: Bool,
+    at now: Duration
+  ) -> Result<Content.Version, Content.Problem> {
+    let verdict: Verdict = request.verdict
     mayBeCanary = content.staged != nil
     canary.observe(content.stagedPrefixes)
     if isNewRequest { rollCall = canary.trial?.selection.rollCall }
     hasSentSecrets = hasSentSecrets || content.hasSecrets
+    if firstCandidate == (try? content.live.get())?.id { firstCandidate = nil }
+    if verdict.seen == nil, request.isOnline { startTrial() }
     resumeTrial(verdict, of: content)
     if canary.overlay.isEmpty || canary.given == nil || verdict.seen != sentCandidate {
       takeLive(verdict, of: content)
     }
+    canary.advance(to: now)
     if let candidate: Content.Version = takeCandidate(verdict, of: content) {
       return .success(candidate)
     }
@@ -102,6 +113,13 @@ package struct PollingInstance: Sendable {
     case .failure(let problem): reject(at: content.position, because: problem.description)
     }
     return content.live
+  }
+
+  /// Lets a new process of a canary start on the candidate. A start can't wait for the store to confirm the marker.
+  private mutating func startTrial() {
+    guard canary.trial != nil else { return }
+    canary.noteStart()
+    confirmMarkers()
   }
 
   /// Continues a trial that began at another relay, or before this one restarted.
@@ -127,7 +145,12 @@ package struct PollingInstance: Sendable {
     case .failure(let problem): canary.reject(because: problem.description)
     case .success where isAnswer && verdict.using != verdict.seen:
       canary.reject(because: reason(in: verdict, for: content))
+      firstCandidate = nil
     case .success(let version):
+      if verdict.seen == nil {
+        firstCandidate = version.id
+        record.startedOn = canary.report?.staged
+      }
       sentCandidate = version.id
       if verdict.seen == version.id, verdict.using == version.id {
         canary.accept()

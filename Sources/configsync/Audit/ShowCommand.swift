@@ -64,6 +64,9 @@ struct ShowCommand: AsyncParsableCommand {
         for line in shown.change.bodyLines + shown.change.includedLines() { print(line) }
         if let rollout = shown.change.rollout, shown.decisions.last?.summary != rollout.summary {
           print("    \(printableLine(rollout.summary))")
+          for line in UntestedParts(of: rollout).missingTests {
+            print("    \(printableLine(line))")
+          }
         }
       }
       for event in shown.decisions { print(printableLine("    \(event.time)  \(event.summary)")) }

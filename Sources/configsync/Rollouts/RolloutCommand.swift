@@ -33,7 +33,7 @@ struct RolloutCommand: AsyncParsableCommand {
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
     func run() async throws {
-      let (sources, jobs) = try await cluster.withReadingClient { [source, cluster] client in
+      let (sources, strays) = try await cluster.withReadingClient { [source, cluster] client in
         if let source {
           try await client.checkSource(
             source, or: "run 'configsync source list' to see all sources")
@@ -42,7 +42,7 @@ struct RolloutCommand: AsyncParsableCommand {
         return (
           try await client.markingUnattendedRollouts(
             in: all.filter { source == nil || $0.name == source }),
-          try await client.strayJobs(seenBy: cluster.operatorName)
+          try await client.strayProcesses(seenBy: cluster.operatorName)
         )
       }
       let rollouts: [RolloutStatus] = sources.flatMap(\.rollouts.all)
@@ -57,16 +57,16 @@ struct RolloutCommand: AsyncParsableCommand {
           RolloutPrinter(rollout: rollout, style: color.style()).show()
         }
       }
-      for job in jobs { printError("configsync: " + printableLine(job)) }
+      for line in strays { printError("configsync: " + printableLine(line)) }
       if rollouts.contains(where: \.isUnhealthy) { throw CommandFailure(.no, "") }
     }
   }
 }
 
 extension ConfigClient {
-  /// Returns a line for each job on a withdrawn candidate whose record the user may read.
-  func strayJobs(seenBy user: String?) async throws -> [String] {
-    try await strayJobs(
+  /// Returns a line for each process on a withdrawn candidate whose record the user may read.
+  func strayProcesses(seenBy user: String?) async throws -> [String] {
+    try await strayProcesses(
       in: readableReports(user: user, consistency: .linearizable), consistency: .linearizable)
   }
 

@@ -95,9 +95,9 @@ struct RolloutControl: Sendable {
       }
     }
     try await awaitWithdrawal()
-    // The abort has succeeded, even if the jobs can't be read.
-    for job in (try? await client.strayJobs(seenBy: options.cluster.operatorName)) ?? [] {
-      printError("configsync: " + printableLine(job))
+    // The abort has succeeded, even if the consumers can't be read.
+    for line in (try? await client.strayProcesses(seenBy: options.cluster.operatorName)) ?? [] {
+      printError("configsync: " + printableLine(line))
     }
     return change(
       "abort", commit, "aborted the rollout of \(commit.short); the live keys are unchanged")

@@ -29,16 +29,14 @@ struct RolloutPrinter {
     if rollout.phase == .approval { printApprovals() }
   }
 
-  /// The lines about the instances and programs that don't try the candidate.
+  /// The lines about the instances that don't try the candidate, and about what is untested.
   private var notes: [String] {
     let visitors: [String] = record.prefixes.compactMap { found in
       found.visitors.map {
         "visitors of \(found.prefix), never canaries: \($0.joined(separator: ", "))"
       }
     }
-    let untried: [String] = (record.untriedPrograms ?? []).map(\.text)
-    guard rollout.phase != .failed, !untried.isEmpty else { return visitors }
-    return visitors + ["untried so far: " + untried.joined(separator: ", ")]
+    return visitors + (rollout.phase == .failed ? [] : UntestedParts(of: record).linesSoFar)
   }
 
   private func printApprovals() {
@@ -99,7 +97,7 @@ struct RolloutPrinter {
   }
 
   private var evidence: [[String]] {
-    [["PREFIX", "WHOLE BAKE", "EXITS (OTHERS)", "CANARIES OF THIS STEP"]]
+    [["PREFIX", "WHOLE BAKE", "SETBACKS", "CANARIES OF THIS STEP"]]
       + record.prefixes.compactMap { found in
         found.canaries.map { canaries in
           let names: [String] = canaries.map {
@@ -107,7 +105,7 @@ struct RolloutPrinter {
           }
           return [
             found.prefix, found.provenBy ?? "not yet",
-            "\(found.exits ?? 0) (\(found.otherExits ?? 0))",
+            String(found.faults?.setbacks ?? 0),
             names.isEmpty ? "-" : names.joined(separator: ", "),
           ]
         }
@@ -142,18 +140,13 @@ extension RolloutSettings.Step {
   }
 }
 
-extension RolloutRecord.Program {
-  fileprivate var text: String { "\(name) of \(folder)" }
-}
-
 extension RolloutOutcome {
   /// The way through the gate for people, such as "rollout skipped by ada: incident 42".
   var summary: String {
     let cause: String = reason.map { ": \($0)" } ?? ""
-    let missed: [String] = (untried ?? []) + (untriedPrograms ?? []).map(\.text)
     return switch result {
     case .passed:
-      "rollout passed" + (missed.isEmpty ? "" : ", untried for " + missed.joined(separator: ", "))
+      "rollout passed" + (UntestedParts(of: self).withoutCanary.map { ", untried for " + $0 } ?? "")
         + (by.map { ", approved by \($0)" } ?? "") + cause
     case .skipped: "rollout skipped" + (by.map { " by \($0)" } ?? "") + cause
     case .reverted: "applied without a rollout: it restores an earlier live state"

@@ -34,10 +34,11 @@ struct CanaryWorkload {
     var table = PollTable(lifetime: .seconds(CanaryWorkload.lifetime), capacity: 100)
     var reports = ReportTable()
 
-    var markedProcesses: [Int64] {
+    var summary: ConsumerReport {
       reports.summary(by: RelayRecord(name: "relay", prefixes: ["/a/"], labels: [:])) { _ in nil }
-        .markers.flatMap { $0.canaries ?? [] }.map(\.id)
     }
+
+    var markedProcesses: [Int64] { summary.markers.flatMap { $0.canaries ?? [] }.map(\.id) }
   }
 
   private static let lifetime: Int = 9
@@ -109,7 +110,8 @@ struct CanaryWorkload {
       relay.table.leave(
         after: makeRequest(), from: content, as: fate == .reportsFailure ? .crash : .exit,
         reports: &relay.reports, at: now)
-      guard relay.reports.ownRecords.first?.candidate?.reason == verdict.reason else {
+      let last: ConsumerRecord? = relay.summary.departures?.last?.records?.first
+      guard last?.candidate?.reason == verdict.reason else {
         throw RelayViolation(8, "the rejection in a canary's last request is lost")
       }
     }
@@ -131,7 +133,7 @@ struct CanaryWorkload {
     if random.happens(permille: 200) { content.rollCall += 1 }
     if isRunning, waiting == nil { waiting = (makeRequest(), now) }
     try wakeRequest()
-    relay.table.forgetSilentInstances(reports: &relay.reports, at: now)
+    relay.table.forgetSilentInstances(at: now)
     relay.reports.expire(at: now)
     other.reports.expire(at: now)
     if relay.reports.ownRecords.contains(where: { $0.candidate?.rollCall ?? 0 > answeredRollCall })

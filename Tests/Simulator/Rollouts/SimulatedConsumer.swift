@@ -61,11 +61,10 @@ final class SimulatedConsumer: @unchecked Sendable {
         var pause: Duration = SimulatedConsumer.retry
         do {
           try await refresh()
-          pause = max(.zero, nextRenewal - process.uptime)
+          pause = max(.zero, min(nextRenewal, canary.deadline ?? nextRenewal) - process.uptime)
         } catch {
           isStale = true
           canary.disconnect(at: process.uptime)
-          canary.expire(at: process.uptime)
           load()
         }
         _ = await doorbell.wait(atMost: pause, on: process.timers)
@@ -131,6 +130,7 @@ final class SimulatedConsumer: @unchecked Sendable {
 
   /// Gives the service the keys that it must have now.
   private func load() {
+    canary.advance(to: process.uptime)
     guard process.isAlive, let live, !live.isEmpty else { return }
     let overlay: [String] = canary.overlay
     if !overlay.isEmpty {

@@ -29,20 +29,21 @@ extension ConfigClient {
         sources: sources.map { $0.afterRestore(in: origin, now: now) },
         consumers: consumers, relays: reports.relays, backup: backup ?? nil,
         rosters: try await addingCommits(to: reports.rosters(in: origin), consistency: consistency),
-        strayJobs: try await strayJobs(in: reports, consistency: consistency)),
+        strayProcesses: try await strayProcesses(in: reports, consistency: consistency)),
       now: now)
     for part in unchecked { report.noteUnchecked(part) }
     if cluster.hasLeader { await report.offerRemovals(where: mayDelete) }
     return report
   }
 
-  /// Returns a line for each job on a withdrawn candidate, if this user may read the records of sources.
-  package func strayJobs(in reports: ReadableReports, consistency: ClientConsistency) async throws
+  /// Returns a line for each process on a withdrawn candidate, if this user may read the records of sources.
+  package func strayProcesses(in reports: ReadableReports, consistency: ClientConsistency)
+    async throws
     -> [String]
   {
     try await unlessDenied {
-      try await RecordReader(EtcdRecordStore(self, reading: consistency)).strayJobs(
-        among: reports.jobsOnCandidates)
+      try await RecordReader(EtcdRecordStore(self, reading: consistency)).strayProcesses(
+        among: reports.startedOnCandidates)
     } ?? []
   }
 

@@ -14,8 +14,8 @@ package struct ReadableReports: Sendable {
     return ConsumerRecord.all(in: newestFirst.map { ($0.key, $0.value, $0.lease) })
   }
 
-  package var jobsOnCandidates: [ConsumerRecord] {
-    ConsumerRecord.jobsOnCandidates(in: items.map { ($0.key, $0.value, $0.lease) })
+  package var startedOnCandidates: [ConsumerRecord] {
+    ConsumerRecord.startedOnCandidates(in: items.map { ($0.key, $0.value, $0.lease) })
   }
 
   package func rosters(in origin: StoreOrigin) -> [Roster] {

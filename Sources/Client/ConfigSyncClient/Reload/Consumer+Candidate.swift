@@ -9,7 +9,7 @@ extension Consumer {
   /// Gives the service the candidate, or takes it back, as the latest reading requires.
   func advanceTrial() async {
     let before: RecordPublisher.Publication = publication
-    trial.withLockedValue { $0.expire(at: .now) }
+    trial.withLockedValue { $0.advance(to: .now) }
     guard let live: ConfigKeys = trial.withLockedValue({ $0.reading?.keys }) else { return }
     if let keys: ConfigKeys = trial.withLockedValue({ $0.candidate }) {
       let isRefresh: Bool = state.withLockedValue { $0.takeRefresh() }
@@ -30,31 +30,42 @@ extension Consumer {
     publish()
   }
 
-  /// Starts a program directly on the candidate if it is selected. A job then runs only once, and a service that fails
-  /// on the live keys gets its fix.
+  /// Starts a service directly on the candidate if it is selected. That tests its startup, a job runs only once, and a
+  /// service that fails on the live keys gets its fix.
   ///
-  /// - Returns: false if the program has yet to be offered the live keys.
+  /// - Returns: false if the service has yet to be offered the live keys.
   func startOnCandidate(_ client: ConfigClient) async -> Bool {
     let reader = PrefixReader(client: client, settings: settings)
-    // After any failure, the program starts on the live keys.
-    guard isProgram, await reader.isSelected(),
-      let reading: PrefixReader.Reading = try? await reader.load()
+    // After any failure, the service starts on the live keys.
+    guard await reader.isSelected(), let reading: PrefixReader.Reading = try? await reader.load(),
+      !reading.keys.isStale
     else { return false }
     trial.withLockedValue { trial in
-      trial.canary?.noteLive(.pending)
+      trial.canary?.noteStart()
       trial.observe(reading)
     }
     publish()
-    let deadline: ContinuousClock.Instant = .now + ConsumerLimits.markerTime
-    while trial.withLockedValue({ $0.canary?.marker != nil && $0.candidate == nil }),
-      .now < deadline
-    {
-      guard (try? await Task.sleep(for: ConsumerLimits.markerTime / 100)) != nil else { break }
-    }
+    await awaitMarker(client)
     guard trial.withLockedValue({ $0.candidate != nil }) else { return false }
     await advanceTrial()
     publish()
     return hasCandidate || state.withLockedValue { $0.record.accepted != nil }
+  }
+
+  private func awaitMarker(_ client: ConfigClient) async {
+    await withDiscardingTaskGroup { group in
+      // A library publishes its records only once it runs.
+      if case .value = kind {
+        group.addTask { await self.publisher?.sendMarkers(client, marked: self.confirm) }
+      }
+      let deadline: ContinuousClock.Instant = .now + ConsumerLimits.markerTime
+      while trial.withLockedValue({ $0.canary?.marker != nil && $0.candidate == nil }),
+        .now < deadline
+      {
+        guard (try? await Task.sleep(for: ConsumerLimits.markerTime / 100)) != nil else { break }
+      }
+      group.cancelAll()
+    }
   }
 
   /// Stops waiting for the verdict on a candidate that a reading no longer has, unless it was promoted.
@@ -111,13 +122,8 @@ extension Consumer {
       guard !Task.isCancelled else { return }
       var cause: any Error = error
       if case ConsumerDecision.reject(let rejection, _) = error { cause = rejection }
-      var blame: CanaryState.Blame = .certain
-      if case ConsumerDecision.doubt(let rejection) = error {
-        cause = rejection
-        blame = .ifRepeated
-      }
       let reason: ConfigRejection = ConfigRejection(cause, about: marked(keys))
-      trial.withLockedValue { $0.canary?.reject(because: "\(reason)", blame: blame) }
+      trial.withLockedValue { $0.canary?.reject(because: "\(reason)") }
       monitor.raise(.rejected(revision: keys.revision, reason: reason, cause: cause), about: commit)
     }
   }

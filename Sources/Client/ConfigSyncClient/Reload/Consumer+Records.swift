@@ -14,7 +14,7 @@ extension Consumer {
     var last: RecordPublisher.Publication = publication
     guard !hasCandidate else { return last }
     last.marker = nil
-    if last.record.candidate?.verdict != .rejected { last.record.candidate = nil }
+    if last.record.candidate?.hasFailed != true { last.record.candidate = nil }
     return last
   }
 
@@ -27,10 +27,13 @@ extension Consumer {
   /// Keeps the record in the store until the task is cancelled. It may be called once.
   package func publishRecords(_ client: ConfigClient?) async {
     guard let client else { return }
-    await publisher?.run(client) { marker in
-      self.trial.withLockedValue { $0.canary?.confirm(marker: marker) }
-      self.wakes.continuation.yield()
-    }
+    await publisher?.run(client, marked: confirm)
+  }
+
+  /// Notes that the store has the markers of a trial.
+  @Sendable func confirm(_ marker: CanaryState.Trial) {
+    trial.withLockedValue { $0.canary?.confirm(marker: marker) }
+    wakes.continuation.yield()
   }
 
   /// Reports that the instance has left, so that it is not missed if it is killed before its exit.

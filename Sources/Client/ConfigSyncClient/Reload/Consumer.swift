@@ -34,7 +34,14 @@ package final class Consumer: Sendable {
     alert: @escaping @Sendable (ConfigAlert) -> Void = { _ in }, use: @escaping Use
   ) {
     self.kind = kind
-    trial = NIOLockedValueBox(TrialState(profile: settings.canaryProfile))
+    let starts: TrialState.Starts =
+      switch kind {
+      case _ where settings.restartsService: .allKeys
+      case .program: .firstKeys
+      case .value where settings.isLibrary: .firstKeys
+      case .value, .files: .unknown
+      }
+    trial = NIOLockedValueBox(TrialState(profile: settings.canaryProfile, starts: starts))
     let prefix = ConfigKeys.folder(settings.prefix)
     let instance = oneLine(settings.instance ?? "", bytes: ConsumerLimits.reasonBytes)
     self.settings = settings
@@ -73,7 +80,11 @@ package final class Consumer: Sendable {
         await withDiscardingTaskGroup { group in
           if !self.settings.isLibraryJob {
             group.addTask { await self.publishRecords(client) }
-            group.addTask { await self.follow(client) }
+            group.addTask {
+              // `render` and sinks don't call `start`.
+              if case .files = self.kind, let client { _ = await self.startOnCandidate(client) }
+              await self.follow(client)
+            }
           }
           await self.lifecycle.waitForClose()
           group.cancelAll()
@@ -125,11 +136,11 @@ package final class Consumer: Sendable {
       }
       if !keys.isStale { monitor.history.noteContact(isLasting: false) }
       if let client, !keys.isStale, await startOnCandidate(client) { return }
-      // A program that has failed on the candidate has been offered the live keys already.
+      // A service that has failed on the candidate has been offered the live keys already.
       let earlier: ConfigRejection? = state.withLockedValue { $0.record.reason }.map {
         ConfigRejection($0)
       }
-      guard let rejection = await receive(keys) ?? (isProgram ? earlier : nil) else { return }
+      guard let rejection = await receive(keys) ?? earlier else { return }
       cause = rejection
     } catch {
       cause = error
@@ -321,8 +332,6 @@ package final class Consumer: Sendable {
       .newValue
     return keys
   }
-
-  var isProgram: Bool { if case .program = kind { true } else { false } }
 
   var now: String { Date().formatted(.iso8601) }
 }

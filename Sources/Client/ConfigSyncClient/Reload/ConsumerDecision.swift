@@ -4,8 +4,6 @@ package enum ConsumerDecision: Error, Equatable {
   case postpone(retryAfter: Duration?)
   /// The keys are rejected. With nil, only a change is offered again.
   case reject(ConfigRejection, retryAfter: Duration?)
-  /// The service has failed with a candidate, which need not be the cause.
-  case doubt(ConfigRejection)
 
   /// Like `postpone`, but the keys don't count as in use even if they were accepted before. An obstacle is a
   /// health problem, for which the keys are not blamed.

@@ -62,6 +62,8 @@ public struct ConsumerSettings: Sendable {
   /// See the same properties of `ConsumerRecord`.
   package var isLibrary: Bool = true
   package var isInTerminal: Bool = false
+  /// True if new keys restart the service, and so test its startup.
+  package var restartsService: Bool = false
   /// False if the consumer may already have newer keys than a relay that can't reach the cluster.
   package var startsFromStaleKeys: Bool = true
   /// True if others depend on the instance, so that it is missed until an operator retires it.
@@ -104,7 +106,7 @@ public struct ConsumerSettings: Sendable {
     let name: String = instance == Self.hostAndProcess ? Self.host : instance
     var profile = CanaryProfile(name: name, labels: labels, leaseSeconds: Int(leaseSeconds))
     profile.isInTerminal = isInTerminal ? true : nil
-    return profile.distinguished(byProcess: name == instance ? 0 : Int(getpid()))
+    return profile
   }
 
   var isLibraryJob: Bool { isLibrary && isJob }
@@ -181,7 +183,7 @@ enum ConsumerLimits {
   static let reasonBytes = 1024
   /// Delays between attempts to reach the cluster.
   static let backoff: Backoff = Backoff(initial: .milliseconds(200), maximum: .seconds(5))
-  /// Time that a selected program waits for its trial marker before it starts on the live keys.
+  /// Time that a selected consumer waits for its trial marker before it starts on the live keys.
   static let markerTime: Duration = .seconds(3)
   /// Failed attempts in a row after which the service is alerted.
   static let failuresUntilAlert = 3

@@ -104,6 +104,17 @@ final class RecordPublisher: Sendable {
     }
   }
 
+  /// Sends the record and its markers once, before `run`. If that fails, `marked` is not called.
+  func sendMarkers(_ client: ConfigClient, marked: @escaping @Sendable (CanaryState.Trial) -> Void)
+    async
+  {
+    let isReported: Bool? = try? await reportToRelay(client) { trial in
+      if let trial { marked(trial) }
+      return false
+    }
+    if isReported == false, let trial: CanaryState.Trial = try? await send(client) { marked(trial) }
+  }
+
   /// Sends the record of a consumer that does not run. It stays until its lease ends.
   func sendOnce(_ client: ConfigClient) async {
     // With a new lease the record has another key, which a put that is still in flight can't overwrite.
@@ -149,6 +160,9 @@ final class RecordPublisher: Sendable {
         // The records must go even if a full store refuses the rest.
         try? await self.roster.add(
           self.recordsByPrefix(publication), after: farewell, to: &goodbye, with: client)
+        try? await self.roster.addFaults(
+          of: self.recordsByPrefix(publication), lease: lease, after: farewell,
+          hasMarker: publication.marker != nil, to: &goodbye, with: client)
         _ = try? await client.commit(goodbye)
         try await client.revokeLease(lease)
         // A write that was in flight may have put a marker or an entry again. Without the lease, no later one can.
@@ -261,6 +275,9 @@ final class RecordPublisher: Sendable {
     var plain = ClientTransaction(fences: [], puts: [], deletes: [])
     plain.leasedPuts = records
     try await roster.add(recordsByPrefix(publication), to: &plain, with: client)
+    try await roster.addFaults(
+      of: recordsByPrefix(publication), lease: lease, after: nil,
+      hasMarker: publication.marker != nil, to: &plain, with: client)
     if var transaction: ClientTransaction = try markerChanges(for: publication, lease: lease) {
       transaction.leasedPuts = plain.leasedPuts
       transaction.deletes += plain.deletes

@@ -1,7 +1,7 @@
 import Foundation
 import NIOConcurrencyHelpers
-import RecordModel
-import StoreModel
+package import RecordModel
+package import StoreModel
 
 /// A consumer's entries in the rosters of its prefixes. They are written only together with its records.
 final class RosterEntries: Sendable {
@@ -90,6 +90,23 @@ final class RosterEntries: Sendable {
     }
   }
 
+  /// Adds the entries for the fault logs to a transaction. A sink's end is never a fault of its keys.
+  func addFaults(
+    of records: [ConsumerRecord], lease id: Int64, after farewell: ReportTable.Farewell?,
+    hasMarker: Bool, to transaction: inout ClientTransaction, with client: ConfigClient
+  ) async throws {
+    let now = Int64(Date().timeIntervalSince1970)
+    let faults: [ProcessFault] = records.compactMap { record in
+      guard !isPermanent, let end: ReportTable.Farewell = record.farewell ?? farewell else {
+        return nil
+      }
+      var fault = ProcessFault(of: record, id: id, after: end, hasMarker: hasMarker)
+      fault?.time = now
+      return fault
+    }
+    transaction.leasedPuts += try await client.puts(of: faults)
+  }
+
   private func changes(for records: [ConsumerRecord], after farewell: ReportTable.Farewell?)
     -> [RosterChange]
   {
@@ -109,14 +126,29 @@ final class RosterEntries: Sendable {
 }
 
 extension ConfigClient {
+  /// Returns the puts of entries for the fault logs, and grants or renews their leases.
+  package func puts(of faults: [ProcessFault]) async throws -> [StoreTransaction.LeasedPut] {
+    var leases: [[String]: Int64] = [:]
+    for name in faults.map(\.leaseName) where leases[name] == nil {
+      leases[name] = try await rosterLease(for: name, seconds: ProcessFault.lifetimeSeconds)
+    }
+    return try faults.compactMap { fault in
+      try leases[fault.leaseName].map {
+        .init(key: Array(fault.key.utf8), value: try ReservedKeys.encode(fault), lease: $0)
+      }
+    }
+  }
+
   /// Grants or renews the lease of some roster entries. Its ID comes from their keys, so restarts add no leases.
   ///
   /// - Returns: nil if the user is at their limit of leases, which must not keep the records from being written.
-  package func rosterLease(for keys: [String]) async throws -> Int64? {
+  package func rosterLease(for keys: [String], seconds: Int64 = RecentInstance.lifetimeSeconds)
+    async throws -> Int64?
+  {
     let id: Int64 = Self.leaseID(named: keys)
     do {
       if try await renewLease(id) == nil {
-        _ = try await grantLease(id: id, seconds: RecentInstance.lifetimeSeconds)
+        _ = try await grantLease(id: id, seconds: seconds)
       }
       return id
     } catch let error as ClientError where error.kind == .refused {

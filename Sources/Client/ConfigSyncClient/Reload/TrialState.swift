@@ -3,6 +3,9 @@ import StoreModel
 
 /// The keys that go with the decisions of a `CanaryState`.
 struct TrialState: Sendable {
+  /// The keys with which the service starts, as far as the consumer can tell.
+  enum Starts: Sendable { case unknown, firstKeys, allKeys }
+
   /// Nil if the instance is never a canary.
   var canary: CanaryState?
   /// The time at which a postponed candidate is offered again; nil for never.
@@ -17,8 +20,14 @@ struct TrialState: Sendable {
   /// True while the service withholds its verdict on a candidate, even one that it had accepted.
   private var isPostponed: Bool = false
   private let start: ContinuousClock.Instant = .now
+  private let starts: Starts
+  /// See `ConsumerRecord.startedOn`.
+  private var startedOn: (keys: ConfigKeys, commit: StagedCommit)?
 
-  init(profile: CanaryProfile?) { canary = profile.map(CanaryState.init) }
+  init(profile: CanaryProfile?, starts: Starts) {
+    canary = profile.map(CanaryState.init)
+    self.starts = starts
+  }
 
   /// The keys that the service must have; nil if those are the live keys.
   var candidate: ConfigKeys? {
@@ -42,9 +51,9 @@ struct TrialState: Sendable {
     canary?.disconnect(at: elapsed)
   }
 
-  mutating func expire(at now: ContinuousClock.Instant) {
+  mutating func advance(to now: ContinuousClock.Instant) {
     let elapsed: Duration = now - start
-    canary?.expire(at: elapsed)
+    canary?.advance(to: elapsed)
   }
 
   /// Returns true if the service must see a candidate: it has other values than the last, or its retry is due.
@@ -73,6 +82,11 @@ struct TrialState: Sendable {
 
   /// Notes that the service uses these keys, which may be live or a candidate.
   mutating func accept(_ keys: ConfigKeys) {
+    if starts == .allKeys || starts == .firstKeys && accepted == nil {
+      startedOn = keys.isCandidate ? canary?.report.map { (keys, $0.staged) } : nil
+    } else if !keys.isCandidate, startedOn?.keys.hasValues(of: keys) == true {
+      startedOn = nil
+    }
     accepted = keys
     isPostponed = false
     if keys.isCandidate {
@@ -99,6 +113,7 @@ struct TrialState: Sendable {
     let isDenied: Bool = reading.map { $0.staged?.prefixes.isEmpty != false } ?? false
     record.canary = isDenied || isSkipped ? nil : canary?.profile
     record.candidate = canary?.report
+    record.startedOn = startedOn?.commit
     if isPostponed, record.candidate?.verdict == .accepted { record.candidate?.verdict = .pending }
     return RecordPublisher.Publication(
       record: record, reported: canary?.trial?.prefixes ?? [],

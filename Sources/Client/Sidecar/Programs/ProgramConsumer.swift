@@ -52,6 +52,7 @@ package actor ProgramConsumer {
         returned: { program.supervisor.end() })
       var keys: ConsumerSettings = keys
       keys.isJob = !settings.followsChanges
+      if case .restart = settings.reload { keys.restartsService = true }
       // A job is not run a second time, so it could not fall back from a candidate.
       keys.mayBeCanary = !keys.isJob || !settings.fallsBack
       keys.command = ProgramTag(command: settings.words, instance: keys.instance)
@@ -169,8 +170,7 @@ package actor ProgramConsumer {
     isTryingCandidate = keys.isCandidate
     offers += 1
     if watch.take()?.hasFailed == true, keys.isCandidate {
-      throw ConsumerDecision.doubt(
-        ConfigRejection("the program stopped passing its readiness check"))
+      throw ConfigRejection("the program stopped passing its readiness check")
     }
     guard !keys.isCandidate else {
       try await use(candidate: variables, of: keys)
@@ -213,13 +213,11 @@ package actor ProgramConsumer {
     guard plan != .refuse else { throw ConsumerDecision.postpone(retryAfter: nil) }
     if plan == .reload { try await waitForTurn(with: variables, of: keys) }
     var outcome: ReloadState.Outcome = .accept
-    var hasCrashed: Bool = false
     do {
       try await file?.replace(by: variables.scriptBytes, of: keys)
       if plan != .keep {
         let result: TrialResult = await supervisor.apply(candidate: try variables.environment())
         outcome = state.note(result, ofCandidate: variables)
-        if case .exited(let status) = result { hasCrashed = status != 0 }
       }
     } catch {
       await gate?.leave()
@@ -230,8 +228,7 @@ package actor ProgramConsumer {
     case .accept: return
     // A job runs once, and its exit code is its verdict.
     case .fail where !settings.followsChanges: supervisor.end()
-    case .fail(let reason) where hasCrashed: throw ConfigRejection(reason)
-    case .fail(let reason): throw ConsumerDecision.doubt(ConfigRejection(reason))
+    case .fail(let reason): throw ConfigRejection(reason)
     case .complete: supervisor.end()
     case .refuse, .undecided:
       throw ConsumerDecision.postpone(retryAfter: ExecLimits.pausedPollPause)

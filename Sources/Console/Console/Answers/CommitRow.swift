@@ -160,7 +160,16 @@ extension CommitRow {
       case .skipped: "Rollout skipped" + (outcome.by.map { " by \($0)" } ?? "")
       case .reverted: "Applied without a rollout, since it restores an earlier state"
       }
-    return oneLine(text + (outcome.reason.map { ": \($0)" } ?? ""))
+    // The reader may lack the permission for the folders that these gaps concern.
+    let untested = UntestedParts(of: outcome)
+    let gaps: [String] = [
+      (untested.withoutCanary != nil, "a service or program had no canary"),
+      (!untested.unstarted.isEmpty, "a program never started on the candidate"),
+      (!untested.unchecked.isEmpty, "a service had no check"),
+    ].filter(\.0).map(\.1)
+    return oneLine(
+      text + (outcome.reason.map { ": \($0)" } ?? "")
+        + (gaps.isEmpty ? "" : " (\(gaps.joined(separator: "; ")))"))
   }
 }
 

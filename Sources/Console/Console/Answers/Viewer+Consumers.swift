@@ -66,7 +66,7 @@ extension Viewer {
       }.map { ($0.key, $0.content.bytes, $0.createRevision, $0.modRevision) },
       consumers: consumers
     ).filter { readable.contains(Array($0.prefix.utf8)) }
-    let jobs: [ConsumerRecord] = ConsumerRecord.jobsOnCandidates(
+    let started: [ConsumerRecord] = ConsumerRecord.startedOnCandidates(
       in: items.map { ($0.key, $0.content.bytes, $0.lease) }
     ).filter { job in
       readable.contains(Array(job.prefix.utf8))
@@ -78,7 +78,7 @@ extension Viewer {
       relays: relayRecords(in: items),
       backup: backup.first.map { BackupRecord(stored: $0.content.bytes) },
       rosters: try await records.addingCommits(to: rosters, of: sources.map(\.name)),
-      strayJobs: try await records.strayJobs(among: jobs))
+      strayProcesses: try await records.strayProcesses(among: started))
   }
 
   private func relayRecords(in items: [StoredItem]) -> [RelayRecord] {

@@ -34,6 +34,8 @@ extension Viewer {
     var isPartial: Bool = false
     /// The commits that wait for an approval of the current step.
     var unapproved: [CommitID] = []
+    /// The gaps in the evidence so far, for the folders that the user may read.
+    var untested: [String] = []
     /// The time after which a stalled rollout fails; nil in other phases, and without a reconciler.
     var secondsUntilTimeout: Int?
     /// The live commit.
@@ -59,6 +61,11 @@ extension Viewer {
       page.refusal = try await records.latestRevision(ofCommit: failed.text, in: [source.name])
     }
     page.unapproved = status.unapproved.prefix(ConsoleLimits.folders).map(\.commit)
+    if record.phase != .failed {
+      page.untested = try UntestedParts(of: record) {
+        readsFolder($0) && readsFolder(ReservedKeys.consumers(of: $0))
+      }.linesSoFar.map { oneLine($0) }.fitting()
+    }
     if record.phase == .stalled, !source.status.hasLostReconciler {
       page.secondsUntilTimeout = max(0, record.settings.timeoutSeconds - record.stalledSeconds)
     }
@@ -158,6 +165,9 @@ extension Viewer {
     shown.elapsedSeconds = record.elapsedSeconds
     shown.prefixes = try record.prefixes.filter { readsFolder($0.prefix) }.map { counts in
       var counts: RolloutRecord.Prefix = counts
+      var faults = FaultRecord()
+      faults.setbacks = counts.faults?.setbacks ?? 0
+      counts.faults = faults
       if !readsFolder(ReservedKeys.consumers(of: counts.prefix)) {
         counts.canaries = nil
         counts.provenBy = nil

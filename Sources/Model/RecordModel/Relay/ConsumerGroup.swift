@@ -63,8 +63,8 @@ package enum SummaryLimits {
   static let relays: Int = 500
   /// Farewells in a summary. The instances of further ones count as vanished.
   static let departures: Int = 10_000
-  /// Planned or unhealthy exits that a summary lists for a prefix. Further ones count as ordinary exits.
-  static let workerExits: Int = 1_000
+  /// Faults in a summary. The oldest ones are dropped.
+  static let faults: Int = 2_000
   /// Lost canaries that a relay remembers for a prefix. Further ones are dropped.
   static let lostCanaries: Int = 10_000
 }

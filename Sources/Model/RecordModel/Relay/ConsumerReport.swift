@@ -7,6 +7,8 @@ package struct ConsumerReport: Hashable, Sendable, Codable {
 
   /// The instances below a relay that have recently said goodbye; nil if there are none.
   package var departures: [Departure]?
+  /// The recent faults below a relay, without their times; nil if there are none.
+  package var faults: [ProcessFault]?
 
   package struct Departure: Hashable, Sendable, Codable {
     package let id: Int64
@@ -26,7 +28,7 @@ package struct ConsumerReport: Hashable, Sendable, Codable {
   /// The prefixes under which the report stands for records in the store.
   package var prefixes: [String] {
     (records + (departures ?? []).flatMap { $0.records ?? [] }).map(\.prefix)
-      + markers.map(\.prefix) + relays.flatMap(\.prefixes)
+      + (faults ?? []).map(\.prefix) + markers.map(\.prefix) + relays.flatMap(\.prefixes)
   }
 
   /// Returns true if a change from `other` to this report must reach the store at once. A change of counts and
@@ -53,7 +55,8 @@ package struct ConsumerReport: Hashable, Sendable, Codable {
         [.crash, .completion].contains($0.farewell) && !known.contains($0.id)
       }
       ?? false
-    return hasNewEnd || markers != other.markers || states(in: self) != states(in: other)
+    return hasNewEnd || !Set(faults ?? []).isSubset(of: other.faults ?? [])
+      || markers != other.markers || states(in: self) != states(in: other)
       || outline(of: self) != outline(of: other)
   }
 }

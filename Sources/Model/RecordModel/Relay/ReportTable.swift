@@ -36,6 +36,7 @@ package struct ReportTable: Sendable {
     /// True if the stream broke without a farewell.
     var isInterrupted: Bool = false
     var departure: ConsumerReport.Departure?
+    var owesAcknowledgement: Bool = false
   }
 
   /// A number that grows with each change of the summary.
@@ -43,6 +44,8 @@ package struct ReportTable: Sendable {
   private var entries: [Reporter: Entry] = [:]
   /// The markers of lost canaries, by prefix.
   private var lost: [ExactText: TrialMarker] = [:]
+  /// The recent faults, oldest first, each with the time until which summaries have it.
+  private var faults: [(fault: ProcessFault, until: Duration)] = []
 
   package init() {}
 
@@ -67,6 +70,11 @@ package struct ReportTable: Sendable {
     }
   }
 
+  /// Notes that a reporter was sent a version. Its next report acknowledges that.
+  package mutating func noteDelivery(to reporter: Reporter) {
+    entries[reporter]?.owesAcknowledgement = true
+  }
+
   /// Notes that a reporter's stream has broken. Its instances count as behind until it reports again.
   ///
   /// - Parameter sequence: the last report of that stream.
@@ -82,13 +90,19 @@ package struct ReportTable: Sendable {
   }
 
   /// Forgets a reporter. Reports that are still in flight are ignored for its lifetime.
-  package mutating func remove(_ reporter: Reporter, after farewell: Farewell) {
+  ///
+  /// - Parameter kind: the kind of fault, if the caller knows more than the reporter's records.
+  package mutating func remove(
+    _ reporter: Reporter, after farewell: Farewell, as kind: ProcessFault.Kind? = nil
+  ) {
     guard let entry: Entry = entries[reporter] else { return }
+    noteFaults(of: entry, id: reporter.id, after: farewell, as: kind)
     if farewell == .crash || farewell == .silence {
       noteLost(entry.report, from: reporter, after: farewell)
     }
     entries[reporter]?.report = ConsumerReport()
     entries[reporter]?.report.departures = entry.report.departures
+    entries[reporter]?.report.faults = entry.report.faults
     let hasEnded: Bool =
       ([.crash, .completion].contains(farewell) || entry.report.records.first?.outcome != nil)
       && entry.report.relays.isEmpty
@@ -116,6 +130,9 @@ package struct ReportTable: Sendable {
       remove(reporter, after: .silence)
       entries[reporter] = nil
     }
+    let before: Int = faults.count
+    faults.removeAll { $0.until < now }
+    if faults.count != before { version += 1 }
   }
 
   /// Forgets the lost canaries of the trials that are over.
@@ -141,8 +158,10 @@ package struct ReportTable: Sendable {
     var markers: [ExactText: TrialMarker] = lost
     var relays: [RelayRecord] = [relay]
     var departures: [ConsumerReport.Departure] = []
+    var recent: [ProcessFault] = faults.map(\.fault)
     for (reporter, entry) in entries.sorted(by: { $0.key < $1.key }) {
       departures += (entry.report.departures ?? []) + [entry.departure].compactMap(\.self)
+      recent += entry.report.faults ?? []
       for record in ReportTable.records(of: entry) {
         groups[ExactText(record.prefix), default: []] += record.asGroups(id: reporter.id)
       }
@@ -158,24 +177,12 @@ package struct ReportTable: Sendable {
         return child
       }
     }
-    let planned: [ExactText: [Int64]] = ReportTable.workers(among: departures, with: .planned)
-    let unhealthy: [ExactText: [Int64]] = ReportTable.workers(among: departures, with: .unhealthy)
-    // The worker may have been this relay's last instance of the prefix.
-    for prefix in Set(planned.keys).union(unhealthy.keys)
-    where groups[prefix] == nil && naming(prefix.description) == .all {
-      groups[prefix] = []
-    }
     let records: [ConsumerRecord] = groups.sorted { $0.key < $1.key }.map { prefix, parts in
       let named: ConsumerRecord.Naming =
         naming(prefix.description) ?? (markers[prefix] == nil ? .few : .all)
-      var record = ConsumerRecord(
+      return ConsumerRecord(
         summarizing: ReportTable.withoutReplaced(parts), of: prefix.description, by: relay.name,
         naming: named)
-      if named == .all {
-        record.plannedExits = planned[prefix]
-        record.unhealthyExits = unhealthy[prefix]
-      }
-      return record
     }
     let marked: [TrialMarker] = markers.sorted { $0.key < $1.key }.map(\.value)
     // A registered relay that is left out would count as missing.
@@ -187,6 +194,7 @@ package struct ReportTable: Sendable {
       relays: relays.prefix(SummaryLimits.relays) + registered)
     summary.departures =
       departures.isEmpty ? nil : Array(departures.prefix(SummaryLimits.departures))
+    summary.faults = recent.isEmpty ? nil : recent.suffix(SummaryLimits.faults)
     return summary
   }
 
@@ -211,17 +219,21 @@ package struct ReportTable: Sendable {
     }
   }
 
-  /// Returns the ids of the workers that have made an exit of one kind, by prefix.
-  private static func workers(
-    among departures: [ConsumerReport.Departure], with exit: ConsumerRecord.WorkerExit
-  ) -> [ExactText: [Int64]] {
-    var ids: [ExactText: [Int64]] = [:]
-    for departure in departures where departure.farewell == .exit {
-      for record in departure.records ?? [] where record.workerExit == exit {
-        ids[ExactText(record.prefix), default: []].append(departure.id)
+  private mutating func noteFaults(
+    of entry: Entry, id: Int64, after farewell: Farewell, as kind: ProcessFault.Kind?
+  ) {
+    // The end of a relay is no fault of its consumers.
+    for record in entry.report.records where entry.report.relays.isEmpty {
+      guard
+        var fault = ProcessFault(
+          of: record, id: id, after: farewell, hasMarker: !entry.report.markers.isEmpty, as: kind)
+      else { continue }
+      if fault.kind == .silence, !entry.owesAcknowledgement, record.pending == nil {
+        fault.isIdle = true
       }
+      faults.append((fault, entry.heardAt + entry.lifetime * 2))
     }
-    return ids.mapValues { Array($0.prefix(SummaryLimits.workerExits)) }
+    faults.removeFirst(max(0, faults.count - SummaryLimits.faults))
   }
 
   /// The rejection of an instance that has ended counts only until the instance is there again.

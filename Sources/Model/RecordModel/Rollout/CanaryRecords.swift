@@ -18,9 +18,9 @@ package struct CanaryProfile: Hashable, Sendable, Codable {
     self.leaseSeconds = leaseSeconds
   }
 
-  /// Returns the profile of one of several processes on a host. Their draws are adjacent, so a step
+  /// Returns the profile of one of several instances on a host. Their draws are adjacent, so a step
   /// can select one of them, and still spreads to as few hosts as possible.
-  package func distinguished(byProcess id: Int) -> CanaryProfile {
+  package func distinguished(by id: Int) -> CanaryProfile {
     var profile: CanaryProfile = self
     profile.draw = Draw(draw.value ^ UInt64(truncatingIfNeeded: id) & 0xff_ffff)
     return profile
@@ -30,6 +30,12 @@ package struct CanaryProfile: Hashable, Sendable, Codable {
   package func has(labels wanted: [String: String]) -> Bool {
     wanted.allSatisfy { labels[$0.key] == $0.value }
   }
+}
+
+/// The commit of a candidate.
+package struct StagedCommit: Hashable, Sendable, Codable {
+  package let source: String
+  package let commit: CommitID
 }
 
 /// A canary's verdict on a candidate.
@@ -49,8 +55,12 @@ package struct CandidateReport: Hashable, Sendable, Codable {
   package var reason: String?
   /// The latest `Selection.rollCall` that the instance has seen.
   package var rollCall: Int?
-  /// True if the instance is trying the candidate again, after a failure that may have had another cause.
+  /// True from a first rejection on, which may have had another cause, unless the retry is rejected too.
   package var isRetry: Bool?
+
+  /// True if the process has rejected the candidate, and has not accepted it since.
+  package var hasFailed: Bool { verdict == .rejected || isRetry == true && verdict == .pending }
+  package var staged: StagedCommit { StagedCommit(source: source, commit: commit) }
 
   package init(of selection: Selection, verdict: Verdict, reason: String? = nil) {
     source = selection.source
@@ -83,6 +93,8 @@ package struct TrialMarker: Hashable, Sendable, Codable {
 
   /// A canary that has outlived its record.
   package struct Loss: Sendable {
+    /// The ID under which it has reported at a relay; nil in the marker of a single instance.
+    package let id: Int64?
     package let name: String
     package let hasCrashed: Bool
     /// Nil for a silent canary, and in a marker that a relay of 0.13.0 has written.
@@ -129,11 +141,11 @@ package struct TrialMarker: Hashable, Sendable, Codable {
       record.program = program
       let crash: Crash? = crashes?.first ?? program.map { _ in Crash(id: 0, of: record) }
       return hasRecord
-        ? [] : [Loss(name: instance, hasCrashed: crashed?.isEmpty != true, crash: crash)]
+        ? [] : [Loss(id: nil, name: instance, hasCrashed: crashed?.isEmpty != true, crash: crash)]
     }
     return canaries.filter { running?.contains($0.id) == false }.map { canary in
       Loss(
-        name: canary.instance, hasCrashed: crashed?.contains(canary.id) ?? true,
+        id: canary.id, name: canary.instance, hasCrashed: crashed?.contains(canary.id) ?? true,
         crash: crashes?.first { $0.id == canary.id })
     }
   }

@@ -43,20 +43,19 @@ package struct CanaryState: Sendable {
     }
   }
 
-  /// The weight of a service's failure with a candidate.
-  package enum Blame: Sendable {
-    case certain
-    /// An outage of a dependency would look the same, so the instance tries once more.
-    case ifRepeated
-  }
-
   private struct Rejection: Sendable {
     var trial: Trial
     var reason: String
+    /// True if a retry was rejected. An outage of a dependency looks like a first rejection.
+    var isFinal: Bool
     /// True until the live keys have been checked again, since they may be the cause.
-    var isWithheld: Bool
-    var isRetried: Bool
+    var isWithheld: Bool = true
+    /// The time since which the service has been ready on the live keys.
+    var readySince: Duration?
   }
+
+  /// The time for which a service must be ready on the live keys before it retries a candidate.
+  package static let retryPause: Duration = .seconds(10)
 
   package let profile: CanaryProfile
   /// The candidate for which the instance is selected.
@@ -67,7 +66,7 @@ package struct CanaryState: Sendable {
   private var isComplete: Bool = false
   private var isAccepted: Bool = false
   private var rejection: Rejection?
-  /// The trial that has had its second chance.
+  /// The trial that the service has rejected at least once.
   private var retried: Trial?
   /// The trial whose markers the store has confirmed.
   private var marked: Trial?
@@ -91,20 +90,30 @@ package struct CanaryState: Sendable {
   /// The report for the records of the prefixes of `trial`.
   package var report: CandidateReport? {
     guard let trial else { return nil }
-    if let rejection, rejection.trial.matches(trial.selection), !rejection.isWithheld {
-      return CandidateReport(of: trial.selection, verdict: .rejected, reason: rejection.reason)
+    let own: Rejection? = rejection?.trial.matches(trial.selection) == true ? rejection : nil
+    if let own, own.isFinal, !own.isWithheld {
+      return CandidateReport(of: trial.selection, verdict: .rejected, reason: own.reason)
     }
     let isInUse: Bool = isAccepted && !overlay.isEmpty
-    var report = CandidateReport(of: trial.selection, verdict: isInUse ? .accepted : .pending)
+    var report = CandidateReport(
+      of: trial.selection, verdict: isInUse ? .accepted : .pending, reason: own?.reason)
     if retried?.matches(trial.selection) == true { report.isRetry = true }
     return report
   }
 
-  /// The time at which `expire` drops the candidate; nil while the cluster is reachable.
-  package var deadline: Duration? {
-    guard let trial, let disconnectedAt else { return nil }
-    return disconnectedAt + .seconds(trial.selection.ttlSeconds)
+  /// The time at which `advance` has something to do; nil if it has nothing.
+  package var deadline: Duration? { [expiry, retryTime].compactMap(\.self).min() }
+
+  /// The time of the retry; zero until `advance` has noted that the service is ready, and nil if none is due.
+  package var retryTime: Duration? {
+    guard let rejection, !rejection.isFinal, !rejection.isWithheld, liveVerdict == .accepted else {
+      return nil
+    }
+    return rejection.readySince.map { $0 + Self.retryPause } ?? .zero
   }
+
+  /// Notes that the service has had no keys so far, so that it may start on a candidate.
+  package mutating func noteStart() { liveVerdict = liveVerdict ?? .pending }
 
   /// Notes a reading of all followed prefixes.
   package mutating func observe(_ prefixes: [Prefix]) {
@@ -133,22 +142,19 @@ package struct CanaryState: Sendable {
   package mutating func accept() { isAccepted = given != nil }
 
   /// Notes that the service has rejected the candidate. The owner must then give it the live keys.
-  package mutating func reject(because reason: String, blame: Blame = .certain) {
+  package mutating func reject(because reason: String) {
     guard let given else { return }
-    let isRetried: Bool = blame == .ifRepeated && retried?.matches(given.selection) != true
-    if isRetried { retried = given }
     rejection = Rejection(
-      trial: given, reason: reason, isWithheld: isAccepted || blame == .ifRepeated,
-      isRetried: isRetried)
+      trial: given, reason: reason, isFinal: retried?.matches(given.selection) == true)
+    retried = given
     isAccepted = false
   }
 
   /// Notes that the service was given the live keys, and has accepted or rejected them.
   package mutating func noteLive(_ verdict: CandidateReport.Verdict) {
     // A rejection says little if the instance was rejecting everything at the time, so it tries again.
-    if liveVerdict == .rejected || rejection?.isRetried == true, verdict == .accepted {
-      rejection = nil
-    }
+    if liveVerdict == .rejected, verdict == .accepted { rejection?.isFinal = false }
+    if verdict != .accepted { rejection?.readySince = nil }
     rejection?.isWithheld = false
     liveVerdict = verdict
     given = nil
@@ -159,11 +165,18 @@ package struct CanaryState: Sendable {
   /// Notes a failure to read or watch the store. Times are on any monotonic clock.
   package mutating func disconnect(at now: Duration) { disconnectedAt = disconnectedAt ?? now }
 
-  /// Drops the candidate if the cluster has been unreachable for too long.
-  package mutating func expire(at now: Duration) {
-    guard let deadline, now >= deadline else { return }
+  /// Starts a retry that is due, and drops the candidate if the cluster has been unreachable for too long.
+  package mutating func advance(to now: Duration) {
+    if retryTime != nil, rejection?.readySince == nil { rejection?.readySince = now }
+    if let retryTime, now >= retryTime { rejection = nil }
+    guard let expiry, now >= expiry else { return }
     trial = nil
     forgetObsoleteMarker()
+  }
+
+  private var expiry: Duration? {
+    guard let trial, let disconnectedAt else { return nil }
+    return disconnectedAt + .seconds(trial.selection.ttlSeconds)
   }
 
   /// The trial, unless the instance must stay on the live keys.

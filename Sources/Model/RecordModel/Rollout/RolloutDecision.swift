@@ -72,6 +72,9 @@ package struct RolloutOutcome: Hashable, Sendable, Codable {
   package var untried: [String]?
   /// The programs of the other folders that passed without a canary; nil if there are none.
   package var untriedPrograms: [RolloutRecord.Program]?
+  /// See `UntestedParts`; nil if there are none.
+  package var unstarted: [RolloutRecord.Program]?
+  package var unchecked: [String]?
 
   package init(folders: [String], before: CommitID, result: Result) {
     self.folders = folders

@@ -62,7 +62,7 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
     package var selected: Int = 0
     package var accepted: Int = 0
     package var rejected: Int = 0
-    /// The number of canaries that crashed or disappeared while they had the candidate.
+    /// The number of canaries that a fault has ended, and that have not returned.
     package var lost: Int = 0
     /// The canaries that this step added and that run the candidate, longest first. Only a few are listed.
     package var canaries: [Canary]?
@@ -70,13 +70,9 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
     package var programs: [ProgramTag?]?
     /// The canary that has run the candidate for this step's whole bake; nil until one has.
     package var provenBy: String?
-    /// The recent exits of canaries and of other instances; nil if there were none.
-    package var exits: Int?
-    package var otherExits: Int?
-    /// The canaries' exits that a deployment explains.
-    package var excusedExits: Int?
-    /// See `SetbackTally`; nil if there were none.
-    package var setbacks: Setbacks?
+    /// The value of `elapsedSeconds` at the last setback; nil if there was none in this step.
+    package var restartedAt: Int?
+    package var faults: FaultRecord?
     /// The first few instances that are left out as visitors; nil if there are none.
     package var visitors: [String]?
 
@@ -101,24 +97,10 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
     }
   }
 
-  package struct Setbacks: Hashable, Sendable, Codable {
-    /// The canaries that have fallen silent, and those that are trying again.
-    package var silent: Int = 0
-    package var retrying: Int = 0
-    /// The separate occasions on which canaries fell silent since the last whole bake.
-    package var rounds: Int = 0
-    /// The occasions since then on which a canary exited during its second try, so that its successor has two again.
-    package var lostRetries: Int?
-    /// True if instances without the candidate have fallen silent too.
-    package var isShared: Bool?
-
-    package init() {}
-  }
-
-  /// A process that runs the candidate.
+  /// An instance that runs the candidate.
   package struct Canary: Hashable, Sendable, Codable {
     package var instance: String
-    /// The process's lease, in decimal digits.
+    /// The ID of its main process or, if it has only workers, its own, in decimal digits.
     package var process: String
     /// The value of `elapsedSeconds` since which it has been running the candidate.
     package var since: Int
@@ -196,6 +178,8 @@ package struct RolloutRecord: Hashable, Sendable, Codable {
   package var untried: [String]?
   /// The programs of the last seven days that have had no canary so far; nil if there are none.
   package var untriedPrograms: [Program]?
+  /// The programs that have had a canary, but no process that started on the candidate; nil if there are none.
+  package var unstarted: [Program]?
   /// The `ChangesRecord.clearSecrets` of all commits of the batch: empty if the store encrypts every
   /// secret of the candidate. If it is nil, readers treat each of the candidate's values as a secret.
   package var clearSecrets: [String]?

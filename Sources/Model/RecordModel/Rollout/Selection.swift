@@ -48,6 +48,8 @@ package struct Selection: Hashable, Sendable, Codable {
     package var representatives: [Draw]?
     /// Instances below the threshold that were already unhealthy.
     package var excluded: [Draw]?
+    /// True for a last entry that belongs to no step. It keeps the followers of canaries that no other entry selects.
+    package var isDerived: Bool?
 
     package func selects(_ instance: CanaryProfile) -> Bool {
       (instance.draw <= threshold || kept?.contains(instance.draw) == true

@@ -1,43 +1,22 @@
 /// The identity of a library's process. Its followers share it, and no name can merge it with another process.
 ///
-/// It is encoded as `ID`, `ID:SERVER` or `ID:`, in hexadecimal digits.
+/// It is encoded as `ID`, or for a worker as `ID:`, in hexadecimal digits. Readers ignore the rest after the colon.
 package struct ProcessIdentity: Hashable, Sendable, Codable {
-  package enum Role: Hashable, Sendable {
-    /// The process is its own server, whatever has started it.
-    case server
-    /// A worker that has inherited the ID of its server.
-    case worker(of: Int64)
-    /// A worker whose server is known only by its draw and program.
-    case sibling
-  }
-
   package let id: Int64
-  package let role: Role
+  /// True if a server has started the process, and replaces it as a matter of routine.
+  package let isWorker: Bool
 
-  package init(id: Int64, role: Role) {
+  package init(id: Int64, isWorker: Bool) {
     self.id = id
-    self.role = role
+    self.isWorker = isWorker
   }
 
-  package var isWorker: Bool { role != .server }
-
-  var text: String {
-    func digits(_ number: Int64) -> String { String(UInt64(bitPattern: number), radix: 16) }
-    return switch role {
-    case .server: digits(id)
-    case .worker(let server): digits(id) + ":" + digits(server)
-    case .sibling: digits(id) + ":"
-    }
-  }
+  var text: String { String(UInt64(bitPattern: id), radix: 16) + (isWorker ? ":" : "") }
 
   init(text: String, from decoder: any Decoder) throws {
-    let parts: [Substring] = text.split(separator: ":", omittingEmptySubsequences: false)
-    func number(_ digits: Substring) throws -> Int64 {
-      Int64(bitPattern: try Draw(digits: String(digits), from: decoder).value)
-    }
-    id = try number(parts[0])
-    role =
-      parts.count == 1 ? .server : parts[1].isEmpty ? .sibling : .worker(of: try number(parts[1]))
+    let digits = String(text.prefix { $0 != ":" })
+    id = Int64(bitPattern: try Draw(digits: digits, from: decoder).value)
+    isWorker = digits.utf8.count < text.utf8.count
   }
 
   package init(from decoder: any Decoder) throws {
@@ -63,6 +42,11 @@ package struct InstanceName: Hashable, Sendable {
 
 extension ConsumerRecord {
   package var qualifiedName: InstanceName { InstanceName(instance, program: program) }
+
+  /// The key that all processes of an instance share. The draw is the hash of the name without its PID.
+  var sharedName: InstanceName {
+    InstanceName(canary?.draw.digits ?? (process == nil ? instance : stableName), program: program)
+  }
 }
 
 extension RecentInstance {

@@ -30,7 +30,7 @@ package struct RecentInstance: Hashable, Sendable, Codable {
   package static let lifetimeSeconds: Int64 = 3_600
   /// The interval at which a running program's `ran` entry is written again.
   package static let renewalSeconds: Int64 = 86_400
-  private static let directory: String = "@recent/"
+  static let directory: String = "@recent/"
 
   package let name: String
   package let prefix: String
@@ -40,6 +40,9 @@ package struct RecentInstance: Hashable, Sendable, Codable {
   let isHostName: Bool?
   /// True if the process has an ID, so that its slot depends on its program too.
   package let isIdentified: Bool?
+  /// The `ConsumerRecord.sharedName` of a process that has acknowledged the last version that it got. It is then not
+  /// silent while another process of its instance reports.
+  private(set) var idleIn: String?
   package let isJob: Bool?
   package let isInTerminal: Bool?
   package private(set) var state: State = .running
@@ -77,8 +80,8 @@ package struct RecentInstance: Hashable, Sendable, Codable {
   /// Reads an entry; nil for any other key. A service may write under its own prefix, so an entry for another one
   /// does not count.
   init?(key: [UInt8], value: [UInt8]) {
-    guard Self.isKey(key), let entry: RecentInstance = try? ReservedKeys.decode(from: value),
-      entry.isStored(at: key)
+    guard Self.isKey(key), !ProcessFault.isKey(key),
+      let entry: RecentInstance = try? ReservedKeys.decode(from: value), entry.isStored(at: key)
     else { return nil }
     self = entry
   }
@@ -91,9 +94,11 @@ package struct RecentInstance: Hashable, Sendable, Codable {
   ) -> [RecentInstance] {
     guard record.hasHadKeys else { return [] }
     var entry = RecentInstance(of: record, since: start.time, now: now)
-    let isRejected: Bool = record.candidate?.verdict == .rejected
+    let isRejected: Bool = record.candidate?.hasFailed == true
     switch record.farewell ?? farewell {
     case nil:
+      // Behind a relay, that is known only once the process has fallen silent.
+      if record.relay == nil, record.pending == nil { entry.noteIdle(record) }
       return (record.isJob == true ? [] : [entry])
         + (record.accepted != nil && record.candidate == nil ? [entry.in(.ran)] : [])
     case .silence, .handover: return []
@@ -116,6 +121,8 @@ package struct RecentInstance: Hashable, Sendable, Codable {
     }
     return [entry]
   }
+
+  mutating func noteIdle(_ record: ConsumerRecord) { idleIn = record.sharedName.name }
 
   private func `in`(_ other: State) -> RecentInstance {
     var entry: RecentInstance = self

@@ -52,10 +52,12 @@ package struct Roster: Sendable {
         + all.map(\.instance).filter { $0.state == .running && guests.contains($0) }.map(\.name)
     ).sorted()
     let names = Set(records.lazy.filter { !guests.contains($0) }.map(\.qualifiedName))
+    let instances = Set(records.lazy.filter { !guests.contains($0) }.map(\.sharedName))
     let hasUnnamed: Bool = records.contains { $0.instances != nil }
     isSampled = hasUnnamed
     silent = entries.map(\.instance).filter { entry in
       entry.state == .running && !names.contains(entry.qualifiedName)
+        && entry.idleIn.map { instances.contains(InstanceName($0, program: entry.program)) } != true
         && !(hasUnnamed && entry.relay != nil)
         && !(entry.isHostName == true
           && records.contains { $0.stableName == entry.name && $0.program == entry.program })
@@ -92,6 +94,14 @@ package struct Roster: Sendable {
   /// The instances that have exited after a failure that counts against their candidate.
   package var failedCanaries: [RecentInstance] {
     instances(.rejected).filter(blamesCandidate)
+  }
+
+  /// The same, unless their program has since finished a run on a candidate.
+  package var failedLastRuns: [RecentInstance] {
+    entries.filter { entry in
+      entry.instance.state == .rejected && blamesCandidate(entry.instance)
+        && last(.tried, of: entry.instance.program)?.item.modRevision ?? 0 < entry.item.modRevision
+    }.map(\.instance)
   }
 
   /// An instance that has returned to the live keys has worked, even if no entry of its program says so.

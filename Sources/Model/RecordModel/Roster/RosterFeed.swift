@@ -7,6 +7,7 @@ package struct RosterFeed: Sendable {
     var record: ConsumerRecord
     let start: RecentInstance.Start
     var missingSince: Int64?
+    var isIdle: Bool = false
   }
 
   package typealias Changes = [String: RecentInstance?]
@@ -21,7 +22,24 @@ package struct RosterFeed: Sendable {
   /// The time at which each `ran` entry was written, by its key.
   private var runs: [String: Int64] = [:]
 
+  /// The faults in the last summary.
+  private var logged: Set<ProcessFault> = []
+
   package init() {}
+
+  /// Returns the new entries for the fault logs, at most one for each key.
+  package mutating func faults(in report: ConsumerReport, now: Int64) -> [ProcessFault] {
+    let earlier: Set<ProcessFault> = exchange(&logged, with: Set(report.faults ?? []))
+    var keys: Set<String> = []
+    let new: [ProcessFault] = (report.faults ?? []).filter {
+      !earlier.contains($0) && keys.insert($0.key).inserted
+    }
+    return new.map { fault in
+      var entry: ProcessFault = fault
+      entry.time = now
+      return entry
+    }
+  }
 
   /// Returns the entry for each key that must change, or nil to delete it. Only a few instances of a prefix are entered.
   ///
@@ -63,6 +81,7 @@ package struct RosterFeed: Sendable {
         }
       }
     }
+    noteIdle(among: report.faults ?? [], beside: present, in: &changes, now: now.time)
     for (key, old) in tracked where !present.contains(key) {
       let since: Int64 = old.missingSince ?? now.time
       tracked[key]?.missingSince = since
@@ -77,6 +96,24 @@ package struct RosterFeed: Sendable {
   package mutating func invalidate() {
     for index in tracked.indices { tracked.values[index].record.accepted?.revision = -1 }
     runs = [:]
+  }
+
+  /// Marks the entries of the processes that have fallen silent while they were idle, or deletes them if another entry
+  /// stands for their instance.
+  private mutating func noteIdle(
+    among faults: [ProcessFault], beside present: Set<String>, in changes: inout Changes, now: Int64
+  ) {
+    let idle = Set(faults.lazy.filter { $0.isIdle == true }.map(\.id))
+    for (key, old) in tracked where idle.contains(old.id) && !old.isIdle && !present.contains(key) {
+      let isCovered: Bool = present.lazy.compactMap { [tracked] in tracked[$0]?.record }.contains {
+        $0.prefix == old.record.prefix && $0.sharedName == old.record.sharedName
+      }
+      var entry = RecentInstance(of: old.record, since: old.start.time, now: now)
+      entry.noteIdle(old.record)
+      changes[key] = .some(isCovered ? nil : entry)
+      tracked[key]?.isIdle = true
+      if isCovered { tracked[key] = nil }
+    }
   }
 
   /// Returns the `ran` entries that are new or a day old. Each program has its own groups, so none is lost by sampling.

@@ -8,10 +8,10 @@ package struct HealthReport: Sendable {
   package enum Reading: Sendable {
     /// - Parameters:
     ///   - consumers: nil if the user may not read their records.
-    ///   - strayJobs: see `RecordReader.strayJobs(among:)`.
+    ///   - strayProcesses: see `RecordReader.strayProcesses(among:)`.
     case read(
       sources: [SourceStatus], consumers: [ConsumerRecord]?, relays: [RelayRecord] = [],
-      backup: BackupRecord? = nil, rosters: [Roster] = [], strayJobs: [String] = [])
+      backup: BackupRecord? = nil, rosters: [Roster] = [], strayProcesses: [String] = [])
     case failed(reason: String)
     /// The caller asked only about the members.
     case skipped
@@ -56,7 +56,7 @@ package struct HealthReport: Sendable {
         HealthProblem(
           cause: .recordsUnreadable, message: "the state of sources and consumers can't be read",
           detail: reason, fix: "resolve the problems of the cluster first"))
-    case .read(let sources, let consumers, let relays, let backup, let rosters, let strayJobs):
+    case .read(let sources, let consumers, let relays, let backup, let rosters, let strayProcesses):
       self.backup = backup
       self.relays = relays
       hasRecords = true
@@ -75,7 +75,7 @@ package struct HealthReport: Sendable {
       let counted: [ConsumerRecord] = consumers?.filter(\.counts) ?? []
       problems += HealthReport.problems(of: counted, now: now)
       problems += [HealthReport.strandedProblem(of: counted, beside: sources)].compactMap(\.self)
-      uncheckedParts += strayJobs
+      uncheckedParts += strayProcesses
       visitorNotes = rosters.compactMap(\.visitorNote)
       for roster in rosters {
         let failures: [Roster.Failure] = roster.openFailures(now: now)

@@ -12,7 +12,7 @@ package struct RolloutStatus: Hashable, Sendable, Encodable {
 
   private enum CodingKeys: CodingKey {
     case source, phase, commits, queue, queueLength, step, steps, healthySeconds, bakeSeconds
-    case stalledSeconds, reason, failure, prefixes, checks, startedAt, elapsedSeconds
+    case stalledSeconds, reason, failure, prefixes, checks, startedAt, elapsedSeconds, untested
   }
 
   package init(source: String, record: RolloutRecord) {
@@ -40,6 +40,7 @@ package struct RolloutStatus: Hashable, Sendable, Encodable {
     try fields.encode(record.prefixes, forKey: .prefixes)
     try fields.encode(record.checks, forKey: .checks)
     try fields.encode(record.startedAt, forKey: .startedAt)
+    try fields.encode(UntestedParts(of: record).linesSoFar, forKey: .untested)
   }
 
   /// Marks the rollout as stalled because no reconciler monitors it. A failure stays a failure.

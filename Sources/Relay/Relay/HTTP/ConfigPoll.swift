@@ -57,7 +57,7 @@ struct ConfigPoll: LongPoll {
       granted = (try await resource.access(of: credential, to: request), generation)
     }
     if let step: PollStep = hold(at: content, with: contact) { return step }
-    let (result, terms) = try choose(from: await addingSiblings(to: content))
+    let (result, terms) = try choose(from: await addingSiblings(to: content), with: contact)
     wait = min(wait, terms.longestWait ?? wait)
     let revision: Int64 = max(content.position.revision, request.query.minRevision)
     switch result {
@@ -141,14 +141,15 @@ struct ConfigPoll: LongPoll {
     return ["configsync-candidate-ttl": "\(seconds)", "configsync-live": live.tag]
   }
 
-  private func choose(from content: PrefixContent) throws(ConfigProblem) -> (
-    Result<PrefixContent.Version, ConfigProblem>, PollTable.Terms
-  ) {
+  private func choose(from content: PrefixContent, with contact: Delivery.Contact)
+    throws(ConfigProblem) -> (Result<PrefixContent.Version, ConfigProblem>, PollTable.Terms)
+  {
     let access: ConfigResource.Access = granted.access
     guard access.readsSecrets || !content.hasSecrets else {
       throw .forbiddenSecrets
     }
-    guard let poll, access.mayReport else { return (content.live, PollTable.Terms()) }
+    guard var poll, access.mayReport else { return (content.live, PollTable.Terms()) }
+    poll.isOnline = contact != .offline
     return try resource.polls.choose(
       from: access.readsCandidates ? content : content.unstaged, for: poll, ticket: ticket)
   }

@@ -178,10 +178,9 @@ extension InstanceTraits {
       parent = ConsumerRecord(instance: instance, prefix: "").stableName + ":\(process)"
     }
     self.process = instance.flatMap { ProcessIdentity(in: request.headers, instance: $0) }
+    server = instance.flatMap { ProcessIdentity.server(in: request.headers, instance: $0) }
     if request.method == .DELETE {
-      workerExit = request.headers.first(name: "configsync-exit").flatMap {
-        ConsumerRecord.WorkerExit(rawValue: $0.lowercased())
-      }
+      isUnhealthy = request.headers.first(name: "configsync-exit")?.lowercased() == "unhealthy"
       outcome = request.headers.first(name: "configsync-outcome").map {
         ConsumerRecord.Outcome(rawValue: $0.lowercased()) ?? .unknown
       }

@@ -94,7 +94,7 @@ final class PollBoard: Sendable {
   func poll(_ request: ConfigRequest, by instance: String, user: String, ticket: Ticket?)
     -> PollTable.Request
   {
-    // As in the library, the processes in HOST:PID share a name and have adjacent draws.
+    // The processes in HOST:PID share a name.
     let colon: String.Index? = instance.lastIndex(of: ":")
     let process: UInt32? = colon.flatMap { UInt32(instance[$0...].dropFirst()) }
     var name: Substring = instance[
@@ -105,6 +105,10 @@ final class PollBoard: Sendable {
       labels: relay.settings.labels.merging(request.labels) { $1 },
       leaseSeconds: Int(relay.settings.recordLifetime.components.seconds))
     profile.isInTerminal = request.traits.isInTerminal ? true : nil
+    // Only a process ID shows that the number is a PID. Without one, it may be the port of another instance.
+    if request.traits.process == nil {
+      profile = profile.distinguished(by: Int(request.parent ?? process ?? 0))
+    }
     let number: UInt64 =
       ticket?.id
       ?? state.withLock { state in
@@ -113,10 +117,7 @@ final class PollBoard: Sendable {
       }
     var poll = PollTable.Request(
       from: PollTable.Name(user: user, subject: request.subject, instance: instance),
-      number: number,
-      profile: profile.distinguished(byProcess: Int(request.parent ?? process ?? 0)),
-      verdict: request.verdict,
-      process: request.process,
+      number: number, profile: profile, verdict: request.verdict, process: request.process,
       unusedProcess: request.traits.process?.follower(named: instance, of: request.subject)
         ?? .random(in: 1 ... .max))
     poll.traits = request.traits
@@ -185,9 +186,7 @@ final class PollBoard: Sendable {
   }
 
   func forgetSilentInstances() {
-    state.withLock { state in
-      reports.change { state.table.forgetSilentInstances(reports: &$0, at: now) }
-    }
+    state.withLock { $0.table.forgetSilentInstances(at: now) }
   }
 
   func noteRestore() {

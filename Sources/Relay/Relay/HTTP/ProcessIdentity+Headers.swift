@@ -4,28 +4,27 @@ import RecordModel
 
 extension ProcessIdentity {
   /// Reads `Configsync-Process` and `Configsync-Worker`; nil without the first.
-  ///
-  /// Followers with different names or labels can't be selected together, so each ID is mixed with those.
   init?(in headers: HTTPHeaders, instance: String) {
-    guard let own: String = headers.first(name: "configsync-process"), !own.isEmpty else {
-      return nil
-    }
-    let name = String(
-      ConsumerRecord(instance: instance, prefix: "").stableName.withoutFollowerNumber)
-    let traits: [String] =
-      [name] + headers[canonicalForm: "configsync-labels"].map(String.init).sorted()
-    let role: Role =
-      switch headers.first(name: "configsync-worker") {
-      case nil: .server
-      case "true": .sibling
-      case let server?: .worker(of: Self.id(of: [server] + traits))
-      }
-    self.init(id: Self.id(of: [own] + traits), role: role)
+    guard let id: Int64 = Self.id(in: headers.first(name: "configsync-process"), of: instance)
+    else { return nil }
+    self.init(id: id, isWorker: headers.contains(name: "configsync-worker"))
+  }
+
+  /// Returns the ID of a worker's server; nil if it doesn't know that.
+  static func server(in headers: HTTPHeaders, instance: String) -> Int64? {
+    id(in: headers["configsync-worker"].first { $0 != "true" }, of: instance)
   }
 
   /// Returns the ID of one of the process's followers, which is the same at all relays.
   func follower(named instance: String, of subject: String) -> Int64 {
     Self.id(of: [String(id), instance, subject])
+  }
+
+  /// Followers with different names belong to different instances, so each ID is mixed with the name.
+  private static func id(in header: String?, of instance: String) -> Int64? {
+    guard let header, !header.isEmpty else { return nil }
+    let name: String = ConsumerRecord(instance: instance, prefix: "").stableName
+    return id(of: [header, String(name.withoutFollowerNumber)])
   }
 
   private static func id(of parts: [String]) -> Int64 {

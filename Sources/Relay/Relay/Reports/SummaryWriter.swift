@@ -3,6 +3,7 @@ import EtcdProtos
 import Foundation
 import RecordModel
 import Store
+import StoreModel
 import SwiftProtobuf
 
 /// Writes a top-level relay's summaries to the store. Records have a lease, and markers and registrations outlive it.
@@ -61,9 +62,11 @@ actor SummaryWriter {
       try await register(summary.report.relays, that: .stopped)
       try await renewRosterLease()
       var next: RosterFeed = feed
+      let now = Int64(Date().timeIntervalSince1970)
       let changes: [String: RecentInstance?] = next.changes(
-        for: summary.report,
-        now: (time: Int64(Date().timeIntervalSince1970), revision: rosterRevision))
+        for: summary.report, now: (time: now, revision: rosterRevision))
+      // A reader that misses a process must already find the cause.
+      try await log(next.faults(in: summary.report, now: now))
       try await enter(changes.filter { $0.value?.state != .running })
       try await replace(with: try encoding(of: summary, lease: id).entries)
       try await enter(changes.filter { $0.value?.state == .running })
@@ -151,6 +154,24 @@ actor SummaryWriter {
       let response: Etcdserverpb_TxnResponse = try await upstream.call(
         "/etcdserverpb.KV/Txn", request, kind: .write)
       rosterRevision = response.header.revision
+      due.removeFirst(part.count)
+    }
+  }
+
+  private func log(_ faults: [ProcessFault]) async throws {
+    var due = try await upstream.client.puts(of: faults)[...]
+    while case let part = due.prefix(RelayLimits.operations), !part.isEmpty {
+      var request = Etcdserverpb_TxnRequest()
+      request.success = part.flatMap {
+        operations(
+          from: [:],
+          to: [
+            ExactText(String(decoding: $0.key, as: UTF8.self)):
+              Entry(value: $0.value, lease: $0.lease)
+          ])
+      }
+      let _: Etcdserverpb_TxnResponse = try await upstream.call(
+        "/etcdserverpb.KV/Txn", request, kind: .write)
       due.removeFirst(part.count)
     }
   }

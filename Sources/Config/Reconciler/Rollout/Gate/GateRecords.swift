@@ -264,18 +264,14 @@ final class GateRecords {
     guard var record: RolloutRecord = rollout, record.phase == .passed, record.attempt == attempt,
       record.base == store.actual.head, record.commits.first?.commit == revision.commit
     else { return nil }
+    let untested = UntestedParts(of: record, where: record.commits[0].folders.contains)
     let listed: RolloutRecord.Commit = record.commits.removeFirst()
     record.base = revision.target.commit
     var outcome: RolloutOutcome? = revision.outcome(record.skip == nil ? .passed : .skipped)
     let approvers: [String] = listed.approvals.map(\.by).uniqued(by: \.self)
     outcome?.by = record.skip?.by ?? (approvers.isEmpty ? nil : approvers.joined(separator: ", "))
     outcome?.reason = record.skip?.reason
-    let untried: [String] = record.untried?.filter(listed.folders.contains) ?? []
-    if record.skip == nil, !untried.isEmpty { outcome?.untried = untried }
-    let programs: [RolloutRecord.Program] = (record.untriedPrograms ?? []).filter {
-      listed.folders.contains($0.folder) && !untried.contains($0.folder)
-    }
-    if record.skip == nil, !programs.isEmpty { outcome?.untriedPrograms = programs }
+    if record.skip == nil { outcome?.note(untested) }
     // A skip may include commits that change the candidate's keys again. Canaries must not mix the two.
     if record.skip != nil { record.candidateKeys = 0 }
     var edits: StoreTransaction =

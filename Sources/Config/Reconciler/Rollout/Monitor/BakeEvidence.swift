@@ -1,24 +1,31 @@
 import RecordModel
 import Records
 
-/// The proof, for each prefix, that a server of each program has run the candidate for a step's whole bake.
+/// The proof, for each prefix, that a canary of each program has run the candidate for a step's whole bake.
 ///
-/// At every observation, one of its processes must have run it. That server must be one that the step added, if it added any, must then answer a roll call, and must have been
-/// measured by every check. Durations are the step's healthy time.
+/// The canary's bake continues across restarts, unless a fault restarts it. It must be one that the step added, if it
+/// added any, must then answer a roll call, and must have been measured by every check. Durations are the step's healthy time.
 struct BakeEvidence: Sendable {
-  /// The start of each running canary's bake, by its server.
-  private(set) var starts: [Int64: Duration] = [:]
+  private struct Canary: Hashable, Sendable {
+    let prefix: String
+    let id: Int64
+  }
+
+  /// The start of each canary's bake, moved by the time in which it did not run the candidate, and when it last did.
+  private var runs: [Canary: (start: Duration, lastSeen: Duration)] = [:]
+  /// The starts in the record, by each canary's `anchor`. A restart since then may have been a fault.
+  private var saved: [Canary: Duration] = [:]
   /// For each canary whose bake is over: the monotonic time of that, and the roll call to answer.
-  private var ends: [Int64: (time: Duration, rollCall: Int)] = [:]
+  private var ends: [Canary: (time: Duration, rollCall: Int)] = [:]
   /// The canary that has proven each prefix.
   private var witnesses: [String: String] = [:]
   /// The programs of each prefix that have had a canary in this step, and when each was last seen running. Their need
   /// for proof outlasts them by one bake.
   private var expected: [String: [ProgramTag?: Duration]] = [:]
 
-  /// The time of the last observation, and of the last one before a setback.
+  /// The time of the last observation, and for each prefix of the last one before a setback.
   private var latest: Duration = .zero
-  private(set) var restartedAt: Duration = .zero
+  private var setbacks: [String: Duration] = [:]
 
   init() {}
 
@@ -32,20 +39,30 @@ struct BakeEvidence: Sendable {
         expected[prefix.prefix, default: [:]][program] = .seconds(record.elapsedSeconds ?? 0)
       }
       for canary in prefix.canaries ?? [] {
-        if let lease = Int64(canary.process) { starts[lease] = .seconds(canary.since) }
+        guard let anchor = Int64(canary.process) else { continue }
+        saved[Canary(prefix: prefix.prefix, id: anchor)] = .seconds(canary.since)
       }
+      setbacks[prefix.prefix] = prefix.restartedAt.map { .seconds($0) }
     }
   }
 
   /// The latest end of a bake that still needs a roll call and readings; nil if there is none.
   var latestEnd: (time: Duration, rollCall: Int)? { ends.values.max { $0.time < $1.time } }
 
+  func start(of instance: CanaryCensus.Instance, in prefix: String) -> Duration? {
+    runs[Canary(prefix: prefix, id: instance.id)]?.start
+      ?? saved[Canary(prefix: prefix, id: instance.anchor)]
+  }
+
+  /// Returns the time of a prefix's last setback; zero if it has had none.
+  func lastSetback(of group: CanaryCensus.Group) -> Duration { setbacks[group.prefix] ?? .zero }
+
   /// - Parameter rollCall: the highest number in the stored selections.
   mutating func observe(
     _ census: CanaryCensus, healthy: Duration, bake: Duration, rollCall: Int, at time: Duration
   ) {
-    var running: [Int64: Duration] = [:]
-    var finished: [Int64: (time: Duration, rollCall: Int)] = [:]
+    var finished: [Canary: (time: Duration, rollCall: Int)] = [:]
+    runs = runs.filter { healthy - $0.value.lastSeen <= bake || $0.value.lastSeen == latest }
     for group in census.groups {
       var programs: [ProgramTag?: Duration] = expected[group.prefix] ?? [:]
       for instance in group.instances
@@ -56,14 +73,18 @@ struct BakeEvidence: Sendable {
       }
       programs = programs.filter { healthy - $0.value <= bake }
       expected[group.prefix] = programs.isEmpty ? nil : programs
-      for canary in group.instances where canary.hasAccepted {
-        let start: Duration = starts[canary.server] ?? healthy
-        running[canary.server] = start
+      for instance in group.instances {
+        let canary = Canary(prefix: group.prefix, id: instance.id)
+        if !instance.isSelected { runs[canary] = nil }
+        guard instance.hasAccepted else { continue }
+        var start: Duration = start(of: instance, in: group.prefix) ?? healthy
+        if let last: Duration = runs[canary]?.lastSeen, last < latest { start += healthy - last }
+        runs[canary] = (start, healthy)
         guard needsProof(group), healthy - start >= bake else { continue }
-        finished[canary.server] = ends[canary.server] ?? (time, rollCall &+ 1)
+        finished[canary] = ends[canary] ?? (time, rollCall &+ 1)
       }
     }
-    starts = running
+    saved = [:]
     ends = finished
     latest = healthy
   }
@@ -71,45 +92,41 @@ struct BakeEvidence: Sendable {
   /// Notes the prefixes that are proven. Call it only while nothing casts doubt on the step.
   ///
   /// - Parameter isMeasured: returns whether every check has a reading from a monotonic time or later.
-  mutating func conclude(_ census: CanaryCensus, exits: ExitTally, isMeasured: (Duration) -> Bool) {
-    for group in census.groups where needsProof(group) {
-      let baked: Set<Int64> = Set(
-        group.instances.filter { canary in
-          ends[canary.server].map { canary.repeats($0.rollCall) && isMeasured($0.time) } == true
-        }.map(\.server))
+  mutating func conclude(_ census: CanaryCensus, bake: Duration, isMeasured: (Duration) -> Bool) {
+    for group in census.groups where needsProof(group) && latest - lastSetback(of: group) >= bake {
       func hasProof(_ canary: CanaryCensus.Instance) -> Bool {
-        group.finishers[canary.service.program] != nil || baked.contains(canary.server)
+        group.finishers[canary.service.program] != nil
+          || ends[Canary(prefix: group.prefix, id: canary.id)].map {
+            canary.repeats($0.rollCall) && isMeasured($0.time)
+          } == true
       }
       let proven = Set(group.instances.filter(hasProof).map(\.service.program)).union(
         group.finishers.keys)
-      // A canary that was restarted while no other instance was must prove itself, too.
-      guard
-        exits.restarted(in: group).count(where: { !hasProof($0) }) <= census.allowance(of: group),
-        expected[group.prefix, default: [:]].keys.allSatisfy(proven.contains),
+      guard expected[group.prefix, default: [:]].keys.allSatisfy(proven.contains),
         group.instances.services.allSatisfy({
           !$0.contains(where: \.isSelected) || $0.contains(where: hasProof)
         })
       else { continue }
       let witness: String? =
         group.witnesses.isEmpty
-        ? group.finishers.values.min() : group.witnesses.first(where: hasProof)?.record.instance
+        ? group.finishers.values.min() : group.witnesses.first(where: hasProof)?.main.name
       witnesses[group.prefix] = witness.map { oneLine($0, bytes: 100) }
     }
   }
 
   /// Discards the bake of a prefix.
-  mutating func restart(_ group: CanaryCensus.Group) {
+  mutating func restart(_ group: CanaryCensus.Group, afterSetback: Bool = false) {
     witnesses[group.prefix] = nil
-    restartedAt = latest
-    for instance in group.instances { starts[instance.server] = nil }
+    if afterSetback { setbacks[group.prefix] = latest }
+    runs = runs.filter { $0.key.prefix != group.prefix }
+    saved = saved.filter { $0.key.prefix != group.prefix }
+    ends = ends.filter { $0.key.prefix != group.prefix }
   }
 
-  /// Discards the bakes of single servers.
-  mutating func restart(servers: [Int64]) {
-    for server in servers {
-      starts[server] = nil
-      ends[server] = nil
-    }
+  /// Discards the bake of one canary.
+  mutating func restart(instance: Int64, in prefix: String) {
+    runs[Canary(prefix: prefix, id: instance)] = nil
+    ends[Canary(prefix: prefix, id: instance)] = nil
   }
 
   func hasProof(of group: CanaryCensus.Group) -> Bool { witnesses[group.prefix] != nil }
@@ -121,25 +138,29 @@ struct BakeEvidence: Sendable {
   /// Returns the shortest bake among the longest-running canaries of the unproven prefixes.
   func progress(in census: CanaryCensus, healthy: Duration) -> Duration {
     let latest: Duration? = census.groups.filter(needsProof).map { group in
-      group.witnesses.compactMap { starts[$0.server] }.min() ?? healthy
+      group.witnesses.compactMap { start(of: $0, in: group.prefix) }.min() ?? healthy
     }.max()
     return max(.zero, healthy - (latest ?? .zero))
   }
 
   func write(to counts: inout RolloutRecord.Prefix, of group: CanaryCensus.Group, limit: Int) {
     guard expected[group.prefix] != nil || hasProof(of: group) else { return }
-    counts.programs = expected[group.prefix]?.keys.sorted {
-      $0.map { Int($0.rawValue) } ?? -1 < $1.map { Int($0.rawValue) } ?? -1
-    }
+    counts.programs = expected[group.prefix]?.keys.sorted { $0.order < $1.order }
+    counts.restartedAt = setbacks[group.prefix].map { Int($0.components.seconds) }
     counts.provenBy = witnesses[group.prefix]
-    counts.canaries = group.witnesses.uniqued(by: \.server).prefix(limit).compactMap { canary in
-      starts[canary.server].map {
+    counts.canaries = group.witnesses.prefix(limit).compactMap { canary in
+      start(of: canary, in: group.prefix).map {
         RolloutRecord.Canary(
-          instance: oneLine(canary.record.instance, bytes: 100), process: String(canary.server),
+          instance: oneLine(canary.main.name, bytes: 100), process: String(canary.anchor),
           since: Int(($0 / .seconds(1)).rounded(.up)))
       }
     }
   }
+}
+
+extension CanaryCensus.Instance {
+  /// An ID that changes with a restart of the instance, as far as its records show that.
+  fileprivate var anchor: Int64 { processes.filter { !$0.isWorker }.map(\.id).min() ?? id }
 }
 
 extension CanaryCensus.Group {

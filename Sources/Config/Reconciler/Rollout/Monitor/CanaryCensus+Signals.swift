@@ -12,13 +12,6 @@ struct RolloutFault {
   }
 }
 
-extension RolloutFault {
-  /// The end of the reason if a library's exits or silence may be normal for its program.
-  static let libraryAdvice: String =
-    "; if the program is a job, set CONFIGSYNC_ONCE=1, and if it is frozen between calls or scales to zero, "
-    + "CONFIGSYNC_NO_RECORD=1"
-}
-
 /// A reason why a rollout is not known to be healthy.
 struct RolloutDoubt {
   var reason: String
@@ -26,27 +19,20 @@ struct RolloutDoubt {
   var commit: CommitID?
   /// Time for which it is normal. After that, the rollout is reported as stalled.
   var grace: Duration = .zero
+  /// False if the commit must stay in its batch, because its verdict is near.
+  var mayDefer: Bool = true
 }
 
 extension CanaryCensus.Group {
-  /// True if a library or another HTTP client follows the prefix, or has recently.
-  var hasHadLibrary: Bool {
-    instances.contains(where: \.record.isLibrary)
-      || roster?.silent.contains { $0.isIdentified == true } == true
-  }
-
   /// The counts for the record; nil if the prefix has no consumers.
   var counts: RolloutRecord.Prefix? {
-    guard let commit, !instances.isEmpty || !lost.isEmpty || !silent.isEmpty || roster != nil else {
-      return nil
-    }
+    guard let commit, !instances.isEmpty || !losses.isEmpty || roster != nil else { return nil }
     var counts = RolloutRecord.Prefix(prefix: prefix, commit: commit)
-    counts.instances = instances.servers { $0.profile != nil }
-    counts.unsupported = instances.servers() - counts.instances
-    counts.selected = instances.servers(where: \.isSelected)
-    counts.accepted = counts.selected - instances.servers { $0.isSelected && !$0.hasAccepted }
-    counts.rejected = instances.servers(where: \.hasRejected)
-    counts.lost = lost.count + silent.count
+    counts.instances = instances.count { $0.profile != nil }
+    counts.unsupported = instances.count - counts.instances
+    counts.selected = instances.count(where: \.isSelected)
+    counts.accepted = instances.count(where: \.hasAccepted)
+    counts.rejected = instances.count(where: \.hasRejected)
     if let visitors: [String] = roster?.visitors, !visitors.isEmpty {
       counts.visitors = visitors.prefix(MonitorLimits.namedPrograms).map { oneLine($0, bytes: 100) }
     }
@@ -60,31 +46,23 @@ extension CanaryCensus {
     groups.lazy.flatMap(\.instances).filter(\.isSelected).map(\.leaseSeconds).max() ?? 0
   }
 
-  /// A fault for each prefix with more failed canaries than `maxFailed` allows.
+  /// A failure for each prefix in which more canaries have rejected their retry than `maxFailed` allows.
   ///
   /// Each prefix has its own allowance, so that the canaries of a large service can't outvote those of a small one.
-  func faults(readBy readers: RolloutState.Readers) -> [RolloutFault] {
+  func rejections(readBy readers: RolloutState.Readers) -> [RolloutFault] {
     groups.compactMap { group in
-      guard let commit: CommitID = group.commit, allowance(of: group) < 0 else { return nil }
-      let rejecting: [Instance] = group.instances.filter(\.hasRejected)
-      let failed: Int = rejecting.count + group.lost.count
-      let more: String = failed > 1 ? " (\(failed) canaries failed)" : ""
-      guard let first: Instance = rejecting.first else {
-        let name: String = quoted(group.lost.first ?? "")
-        let advice: String =
-          group.lost.contains(where: unexplainedExits.contains) ? RolloutFault.libraryAdvice : ""
-        return RolloutFault(
-          .crashed, of: commit,
-          "canary \(name) of \(group.prefix) crashed\(more)" + advice)
-      }
+      let rejecters: [Process] = group.instances.compactMap(\.rejecter)
+      guard let commit: CommitID = group.commit, allowance(of: group) < 0,
+        let first: Process = rejecters.first
+      else { return nil }
+      let more: String = rejecters.count > 1 ? " (\(rejecters.count) canaries failed)" : ""
       // The reason may quote a value.
       let cause: String =
         readers == .allTeams
         ? "; see its log" : first.report?.reason.map { ": " + quoted($0) } ?? ""
       return RolloutFault(
         .rejected, of: commit,
-        "canary \(quoted(first.record.instance)) of \(group.prefix) rejected the candidate\(more)"
-          + cause)
+        "canary \(quoted(first.name)) of \(group.prefix) rejected the candidate\(more)" + cause)
     }
   }
 
@@ -122,11 +100,11 @@ extension CanaryCensus {
   /// Without an instance that has the step's labels, the next step would give an untested candidate to far more.
   private func missingLabels(in folder: String) -> String? {
     guard !step.labels.isEmpty else { return nil }
-    let profiles: [CanaryProfile] = groups.filter { step.applies(to: $0.prefix) }.flatMap { group in
-      group.instances.compactMap { $0.folders.contains(folder) ? $0.profile : nil }
+    let eligible: [Instance] = groups.filter { step.applies(to: $0.prefix) }.flatMap { group in
+      group.instances.filter { $0.folders.contains(folder) && $0.profile != nil }
     }
-    guard rollout.settings.withoutConsumers == .hold, !profiles.isEmpty,
-      !profiles.contains(where: { $0.has(labels: step.labels) }),
+    guard rollout.settings.withoutConsumers == .hold, !eligible.isEmpty,
+      !eligible.contains(where: { $0.has(labels: step.labels) }),
       !knowsLabels || !instances(of: folder).contains(where: \.isSelected)
     else { return nil }
     let labels: String = quoted(
@@ -160,17 +138,17 @@ extension CanaryCensus {
 
   /// Returns the number of further canaries that may fail; negative if too many have.
   func allowance(of group: Group) -> Int {
-    let canaries: Int = group.instances.count { $0.isSelected || $0.hasRejected } + group.lost.count
+    let canaries: Int = group.instances.count { $0.isSelected || $0.hasRejected }
     return CanaryCensus.share(rollout.settings.maxFailedPercent, of: canaries, rounded: .down)
-      - group.instances.count(where: \.hasRejected) - group.lost.count
+      - group.instances.count(where: \.hasRejected)
   }
 
   /// Returns the reason why no step has a canary for a staged folder; nil if one has, or if none is needed.
   private func gap(in folder: String) -> String? {
     let instances = instances(of: folder)
-    guard !instances.contains(where: { reachable.contains($0.lease) }) else { return nil }
+    guard !instances.contains(where: { reachable.contains($0.id) }) else { return nil }
     let start: String = "no canary for \(folder): "
-    if instances.contains(where: { $0.record.canaryName != nil && torn.contains($0.lease) }) {
+    if instances.contains(where: { $0.main.ownProfile != nil && torn.contains($0.main.owner) }) {
       return start + "its consumers also follow the changes of another commit of the batch"
     }
     let followed: [Group] = groups.filter { $0.folders.contains(folder) }
@@ -196,31 +174,18 @@ extension CanaryCensus {
       reason: "no canary of \(group.prefix) has accepted the candidate", commit: group.commit,
       grace: MonitorLimits.responseGrace)
     guard let first: Instance = silent.first else { return doubt }
-    let cause: String = first.record.rejectsLive ? ", which rejects the live keys" : ""
+    let cause: String =
+      first.rejectsLive
+      ? ", which rejects the live keys"
+      : first.processes.contains { $0.report?.isRetry == true } ? ", which is retrying it" : ""
     doubt.reason =
       "\(silent.count) of \(canaries.count) canaries of \(group.prefix) have not accepted the "
-      + "candidate, such as \(quoted(first.record.instance))\(cause)"
-    if silent.allSatisfy({ $0.report?.verdict == .pending }) {
+      + "candidate, such as \(quoted(first.main.name))\(cause)"
+    if silent.allSatisfy({ $0.processes.contains { $0.report?.verdict == .pending } }) {
       doubt.grace = MonitorLimits.pendingGrace
     }
     return doubt
   }
 
   func quoted(_ text: String) -> String { oneLine(text, bytes: MonitorLimits.quotedBytes) }
-}
-
-extension CanaryCensus.Instance {
-  /// The name that checks match. An instance without a profile is named `HOST:PID` by default.
-  var name: String { record.canaryName ?? record.instance.replacing(/:[0-9]+$/, with: "") }
-
-  var leaseSeconds: Int {
-    min(MonitorLimits.longestLeaseSeconds, max(1, profile?.leaseSeconds ?? 1))
-  }
-
-  /// Returns true if the canary was alive after a roll call was written. Its record doesn't show that: it outlasts
-  /// a crash by a lease, and a new leader extends every lease.
-  func repeats(_ rollCall: Int?) -> Bool {
-    guard let rollCall, let repeated: Int = report?.rollCall else { return false }
-    return repeated >= rollCall
-  }
 }

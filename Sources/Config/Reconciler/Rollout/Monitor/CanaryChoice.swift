@@ -10,36 +10,39 @@ struct CanaryChoice {
   /// - Parameters:
   ///   - matching: the instances with the step's labels, those that have run the candidate longest first.
   ///   - previous: the step's stored entry.
+  ///   - leftOut: the instances that kept failing before the rollout.
   init(
     for step: RolloutSettings.Step, among matching: [CanaryCensus.Instance],
-    after previous: Selection.Entry?
+    after previous: Selection.Entry?, without leftOut: Set<Draw> = []
   ) {
     entry = Selection.Entry(labels: step.labels, threshold: previous?.threshold ?? Draw(0))
     // An instance that fails only after its selection is not replaced: the candidate may be the cause.
     let unhealthy: [CanaryCensus.Instance] = matching.filter { instance in
-      instance.record.rejectsLive && (!instance.wasHealthy || !instance.isSelected(by: previous))
+      instance.rejectsLive && (!instance.wasHealthy || !instance.isSelected(by: previous))
     }
     // If all are unhealthy, the candidate may be their fix.
-    let excluded: Set<Draw> =
-      unhealthy.count == matching.count
-      ? [] : Set(unhealthy.draws.sorted().prefix(MonitorLimits.listedDraws))
-    // A restarted instance has two records until its old lease expires, and must not widen the step.
+    let rejecting: [Draw] = unhealthy.count == matching.count ? [] : unhealthy.draws
+    // A service must not go untried because it has only instances that are left out.
+    let needed: [Draw] = (leftOut.isEmpty ? [] : matching.services + [matching]).map(\.draws)
+      .filter { leftOut.union(rejecting).isSuperset(of: $0) }.flatMap(\.self)
+    let excluded = Set(
+      leftOut.subtracting(needed).union(rejecting).sorted().prefix(MonitorLimits.listedDraws))
+    // The programs that share a name count once, since they are selected together.
     let draws: Set<Draw> = Set(matching.draws).subtracting(excluded)
     if step.percent >= 100 {
       entry.threshold = .max
     } else if !draws.isEmpty {
       fit(
-        step.percent, of: draws, running: matching.filter { $0.report != nil }.draws,
+        step.percent, of: draws, running: matching.filter(\.isOffered).draws,
         after: previous)
     }
     entry.excluded = Self.list(excluded.filter { $0 <= entry.threshold })
     let selected: [CanaryCensus.Instance] = matching.filter { $0.isSelected(by: entry) }
-      .uniqued(by: \.server)
+    let all: Int = matching.map(\.serverCount).reduce(0, +)
     guard
-      selected.count > 2 * CanaryCensus.share(step.percent, of: matching.servers(), rounded: .up),
-      let name: String = Dictionary(grouping: selected, by: \.identity).values.filter({
-        $0.count > 2
-      }).map({ $0[0].name }).min()
+      selected.map(\.serverCount).reduce(0, +)
+        > 2 * CanaryCensus.share(step.percent, of: all, rounded: .up),
+      let name: String = selected.filter({ $0.serverCount > 2 }).map(\.name).min()
     else {
       represent(matching.services, among: draws, after: previous)
       return
@@ -96,9 +99,6 @@ extension [CanaryCensus.Instance] {
 }
 
 extension CanaryCensus.Instance {
-  /// The workers of an earlier library share a draw on purpose, and differ only in their PIDs.
-  fileprivate var identity: String {
-    !record.hasProcessID && record.instance.contains(/:[0-9]+$/)
-      ? record.instance : "\(profile?.draw.value ?? 0)"
-  }
+  /// The number of processes that serve on their own. A killed process and its successor may both have a record.
+  fileprivate var serverCount: Int { max(1, processes.count { !$0.isWorker }) }
 }

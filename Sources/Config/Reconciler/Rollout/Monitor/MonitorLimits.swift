@@ -29,6 +29,23 @@ enum MonitorLimits {
   static let calmReadings: Int = 10
   /// Bakes after which a step is stalled if no canary has lasted for a whole one.
   static let bakeAttempts: Int = 3
+  /// Bake lengths before a rollout from which the usual faults are taken.
+  static let historyBakes: Int = 6
+  /// Faults in that time after which an instance is left out.
+  static let sickFaults: Int = 3
+  /// The multiple of the usual faults that canaries may have in a bake.
+  static let allowanceFactor: Double = 2
+  /// Setbacks without a whole bake after which the canaries return to the live keys, and the record TTLs that they stay.
+  static let setbacks: Int = 3
+  static let pauseLeases: Int64 = 4
+  /// Faults beyond the usual number on the live keys that clear the candidate of the setbacks.
+  static let sharedFaults: Int = 2
+  /// Faults and clean exits that are remembered for a prefix. Older faults are forgotten, and further exits are setbacks.
+  static let recentFaults: Int = 5_000
+  /// Canaries of a prefix that the record lists as down. Further ones keep no place.
+  static let downCanaries: Int = 100
+  /// The record TTL that is assumed until a canary shows its own.
+  static let defaultLeaseSeconds: Int64 = 30
   /// Draws that a selection keeps or excludes individually. Only the threshold decides about further ones.
   static let listedDraws: Int = 100
   /// Canaries that the record names for one prefix, and for all together. Each prefix gets at least one.

@@ -57,9 +57,7 @@ struct RolloutState: Sendable {
   private var rollCall: Int = 0
   /// The first number that was written after the bake; nil during the bake.
   private var callAfterBake: Int?
-  private var arrivals = WorkerArrivals()
-  private var exits = ExitTally()
-  private var setbacks = SetbackTally()
+  private var faults = FaultVerdicts()
   private var onceHealthy: Set<Int64> = []
   private var evidence = BakeEvidence()
   /// Time for which only later commits of the batch have kept the step from passing.
@@ -88,22 +86,23 @@ struct RolloutState: Sendable {
     guard seen.lease != nil, !seen.rollout.isSuspended, seen.rollout.head == stored.base,
       seen.candidate.changes == changes
     else { return Step(transaction: seen.rollout.withdrawing()) }
-    let census: CanaryCensus = takeCensus(seen)
+    let now: Int64 = secondsSince1970(ofTimestamp: seen.time) ?? 0
+    var census = CanaryCensus(of: stored, in: seen, by: evidence, onceHealthy: onceHealthy)
+    onceHealthy = census.healthySoFar
+    let repeated: [RolloutFault] = faults.observe(&census, evidence: &evidence, at: now)
     checks.requests = census.requests(of: checks.checks)
     rollCall = seen.candidate.rollCall
     var next: RolloutRecord = stored
     next.checks = checks.readings
     next.untried = census.untried(by: evidence)
-    next.untriedPrograms = census.untriedPrograms(
-      now: secondsSince1970(ofTimestamp: seen.time) ?? 0)
+    next.untriedPrograms = census.untriedPrograms(now: now)
+    next.unstarted = faults.unstarted(in: census)
     next.baselines = census.baselines(for: checks.checks)
-    let faults: [RolloutFault] =
-      census.faults(readBy: seen.readers) + exits.observe(census, evidence: &evidence, at: seen.end)
-      + checks.faults(of: stored)
-      + setbacks.observe(census, evidence: &evidence, at: seen.end)
+    let failures: [RolloutFault] =
+      census.rejections(readBy: seen.readers) + repeated + checks.faults(of: stored)
     next.prefixes = counts(of: census, provenBy: evidence)
     for commit in stored.commits {
-      if let fault = faults.first(where: { $0.failure.commit == commit.commit }) {
+      if let fault = failures.first(where: { $0.failure.commit == commit.commit }) {
         return try fail(next, because: fault, seen)
       }
     }
@@ -140,11 +139,10 @@ struct RolloutState: Sendable {
     return Step(transaction: try write(next, [], answer, seen))
   }
 
-  private mutating func takeCensus(_ seen: Observation) -> CanaryCensus {
-    var census = CanaryCensus(
-      of: seen.rollout.record, in: seen, by: evidence, onceHealthy: onceHealthy)
-    onceHealthy = census.healthySoFar
-    arrivals.removeStarting(from: &census, at: seen.end)
+  /// Returns the canaries that a changed record would have.
+  private func census(of record: RolloutRecord, _ seen: Observation) -> CanaryCensus {
+    var census = CanaryCensus(of: record, in: seen, by: evidence, onceHealthy: onceHealthy)
+    census.select(under: faults)
     return census
   }
 
@@ -158,8 +156,7 @@ struct RolloutState: Sendable {
       isBaked: record.lease != nil && record.bakeSeconds > 0)
     if current.attempt != stage?.attempt {
       changes = seen.candidate.changes
-      exits = ExitTally(of: record, at: seen.end)
-      setbacks = SetbackTally(of: record, at: seen.end)
+      faults = FaultVerdicts(of: record)
     }
     let saved: Duration = .seconds(record.elapsedSeconds ?? record.healthySeconds)
     if current != stage || saved > healthy.total {
@@ -184,6 +181,7 @@ struct RolloutState: Sendable {
     var doubts: [RolloutDoubt] =
       seen.doubts + census.doubts + census.unmatched(among: checks.checks)
       + checks.doubts(about: record, healthy: healthy.total, at: seen.end)
+    doubts = faults.explaining(doubts, in: census)
     if doubts.isEmpty { healthy.run(from: seen.start, to: seen.end) } else { healthy.stop() }
     bakedAt = healthy.total >= .seconds(record.bakeSeconds) ? bakedAt ?? seen.end : nil
     callAfterBake = bakedAt != nil && record.bakeSeconds > 0 ? callAfterBake ?? rollCall &+ 1 : nil
@@ -215,16 +213,20 @@ struct RolloutState: Sendable {
   private mutating func doubtsAfterBake(of record: RolloutRecord, _ census: CanaryCensus)
     -> [RolloutDoubt]
   {
+    let bake: Duration = .seconds(record.bakeSeconds)
+    let held: [RolloutDoubt] = faults.explaining(faults.doubtsAfterBake(in: census), in: census)
     var doubts: [RolloutDoubt] =
-      census.doubtsAfterBake(rollCall: callAfterBake) + checks.doubtsAfterBake(about: record)
-    if doubts.isEmpty { evidence.conclude(census, exits: exits, isMeasured: checks.hasReadings) }
+      held + census.doubtsAfterBake(rollCall: callAfterBake) + checks.doubtsAfterBake(about: record)
+    if doubts.isEmpty {
+      evidence.conclude(census, bake: bake, isMeasured: checks.hasReadings)
+      faults.noteProofs(in: census, by: evidence)
+    }
     rollCall = max(rollCall, callAfterBake ?? 0, evidence.latestEnd?.rollCall ?? 0)
-    guard
-      healthy.total - evidence.restartedAt
-        >= .seconds(record.bakeSeconds * MonitorLimits.bakeAttempts),
-      checks.hasReadings(since: .zero)
-    else { return doubts }
-    for group in census.groups where evidence.needsProof(group) {
+    guard held.isEmpty, checks.hasReadings(since: .zero) else { return doubts }
+    for group in census.groups
+    where evidence.needsProof(group)
+      && healthy.total - evidence.lastSetback(of: group) >= bake * MonitorLimits.bakeAttempts
+    {
       doubts.append(
         RolloutDoubt(
           reason:
@@ -243,8 +245,8 @@ struct RolloutState: Sendable {
     return census.groups.compactMap { group in
       guard var counts: RolloutRecord.Prefix = group.counts else { return nil }
       evidence.write(to: &counts, of: group, limit: limit)
-      exits.write(to: &counts)
-      setbacks.write(to: &counts)
+      counts.faults = faults[group].record
+      counts.lost = faults[group].down.casualties.count
       return counts
     }
   }
@@ -257,7 +259,7 @@ struct RolloutState: Sendable {
   private mutating func deferLaterCommits(
     of record: inout RolloutRecord, doubts: [RolloutDoubt], _ seen: Observation
   ) -> Bool {
-    var waiting: [CommitID?] = doubts.map(\.commit)
+    var waiting: [CommitID?] = doubts.map { $0.mayDefer ? $0.commit : nil }
     if doubts.isEmpty, bakedAt != nil {
       waiting = record.prefixes.filter { $0.canaries != nil && $0.provenBy == nil }.map(\.commit)
       if waiting.isEmpty { waiting = record.unapproved.map(\.commit) }
@@ -289,8 +291,7 @@ struct RolloutState: Sendable {
       fault.failure, reason: oneLine(fault.reason), time: seen.time, continuingWith: rest)
     if let rest {
       stalled = Stopwatch()
-      let census = CanaryCensus(of: rest, in: seen, by: evidence, onceHealthy: onceHealthy)
-      transaction.leasedPuts = try outdatedSelections(census, seen)
+      transaction.leasedPuts = try outdatedSelections(census(of: rest, seen), seen)
     }
     return Step(transaction: transaction)
   }
@@ -308,7 +309,7 @@ struct RolloutState: Sendable {
     next.elapsedSeconds = 0
     next.stalledSeconds = 0
     next.bakeSeconds = 0
-    let census = CanaryCensus(of: next, in: seen, by: evidence, onceHealthy: onceHealthy)
+    let census: CanaryCensus = census(of: next, seen)
     next.prefixes = counts(of: census, provenBy: BakeEvidence())
     if census.needsBake {
       next.bakeSeconds = max(1, next.settings.steps[step - 1].bakeSeconds, census.leaseSeconds)

@@ -99,8 +99,7 @@ function fleet(p, list, elapsed) {
             h('bdi', p.canaries[0].instance),
             `, ${duration(Math.max(0, elapsed - p.canaries[0].since))}`,
           ),
-    p.exits !== undefined &&
-      h('p.dim', `Recent exits: ${p.exits} among canaries, ${p.otherExits} among other instances.`),
+    p.faults.setbacks > 0 && h('p.dim', `The bake has restarted after ${count(p.faults.setbacks, 'setback')}.`),
     p.unsupported > 0 && h('p.dim', `${number(p.unsupported)} more can't be canaries: too old, or without permission.`),
     [...groups.values()].map((same) =>
       h(
@@ -202,6 +201,7 @@ function draw(page, name, status) {
         '”',
         !r && head.rollout && `. ${head.rollout}`,
       ),
+    page.untested.map((line) => h('p.dim', h('bdi', `${line[0].toUpperCase()}${line.slice(1)}`))),
     page.isPartial && h('p.dim', 'Some prefixes are not shown: you lack permission, or there are too many.'),
     r && r.phase !== 'passed' && actions(page, name, status),
   );

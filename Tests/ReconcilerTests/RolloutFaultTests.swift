@@ -1,0 +1,249 @@
+import RecordModel
+import RelayCore
+import Testing
+
+@testable import Reconciler
+
+private typealias Fleet = MonitoredFleet
+
+/// One test for each rule about faults. The instance `iN` has the draw N, and its later processes have other leases.
+struct RolloutFaultTests {
+  private static let pause: Int = 4 * Fleet.leaseSeconds
+
+  private var fleet: Fleet
+  /// The lease of each instance's current process.
+  private var leases: [Int64: Int64] = [:]
+  private var lastLease: Int64 = 2_000
+
+  init() throws {
+    fleet = try Fleet(steps: [Fleet.step(1, bake: 30)])
+    fleet.skip(seconds: 1_000)
+  }
+
+  private var phase: RolloutRecord.Phase { get throws { try fleet.record.phase } }
+  private var setbacks: Int { get throws { try fleet.record.prefixes[0].faults?.setbacks ?? 0 } }
+
+  /// Ends an instance's process, starts another, and lets a second pass.
+  private mutating func restart(_ instance: Int64, after kind: ProcessFault.Kind) async throws {
+    let lease: Int64 = leases[instance] ?? instance
+    if kind == .crash { try fleet.crash(lease) } else { fleet.exit(lease) }
+    lastLease += 1
+    leases[instance] = lastLease
+    try fleet.start(lastLease) { record in
+      record.instance = "i\(instance)"
+      record.canary?.name = record.instance
+      record.canary?.draw = Draw(UInt64(instance))
+    }
+    try await fleet.run(seconds: 1)
+  }
+
+  /// Logs a fault on the live keys.
+  private mutating func log(_ kind: ProcessFault.Kind, of instance: Int, secondsAgo: Int = 0) throws
+  {
+    lastLease += 1
+    var record = ConsumerRecord(instance: "i\(instance)", prefix: Fleet.api)
+    record.accepted = .init(revision: 1, keys: 1, since: "")
+    record.canary = CanaryProfile(
+      name: record.instance, draw: Draw(UInt64(instance)), labels: [:], leaseSeconds: 1)
+    var fault = try #require(
+      ProcessFault(of: record, id: lastLease, after: .crash, hasMarker: false, as: kind))
+    fault.time = fleet.now - Int64(secondsAgo)
+    try fleet.put(fault, at: fault.key)
+  }
+
+  @Test mutating func oneCrashRestartsTheBake() async throws {
+    try await fleet.run(seconds: 25)
+    try await restart(1, after: .crash)
+    try await fleet.run(seconds: 27)
+    #expect(try phase == .baking && setbacks == 1)
+    try await fleet.run(seconds: 4)
+    #expect(try phase == .passed && fleet.canaries.count == 1)
+  }
+
+  @Test(arguments: [true, false])
+  mutating func theThirdSetbackPausesAndThenFails(failsOver: Bool) async throws {
+    try await fleet.run(seconds: 1)
+    for _ in 0..<3 {
+      #expect(try phase == .baking)
+      if failsOver { fleet.restartMonitor() }
+      try await restart(1, after: .crash)
+    }
+    #expect(try phase == .stalled && fleet.canaries.isEmpty)
+    if failsOver { fleet.restartMonitor() }
+    try await fleet.run(seconds: Self.pause)
+    #expect(try fleet.record.failure?.signal == .crashed)
+    #expect(try fleet.record.reason?.contains("canary i1 crashed") == true)
+    #expect(try !fleet.keys(under: ReservedKeys.consumers()).contains { $0.hasSuffix(".trial") })
+  }
+
+  @Test(arguments: [(ProcessFault.Kind.crash, 2, true), (.crash, 1, false), (.stop, 2, false)])
+  mutating func theSameFaultsOnTheLiveKeysStartAnotherTry(
+    kind: ProcessFault.Kind, count: Int, passes: Bool
+  ) async throws {
+    try await fleet.run(seconds: 1)
+    for _ in 0..<count { try log(kind, of: 5) }
+    for _ in 0..<3 { try await restart(1, after: .crash) }
+    try await fleet.run(seconds: Self.pause + 31)
+    #expect(try phase == (passes ? .passed : .failed))
+  }
+
+  @Test mutating func theTriesEndAfterTheTimeout() async throws {
+    fleet = try Fleet(steps: [Fleet.step(1, bake: 30)]) { $0.timeoutSeconds = 20 }
+    for _ in 0..<2 {
+      try await fleet.run(seconds: 1)
+      #expect(try phase == .baking)
+      for _ in 0..<3 {
+        try await restart(1, after: .crash)
+        try log(.crash, of: 5)
+      }
+      try await fleet.run(seconds: Self.pause)
+    }
+    #expect(try fleet.record.failure?.signal == .inconclusive)
+  }
+
+  @Test mutating func canariesThatFailTogetherAreOneSetbackAndGetOneReplacement() async throws {
+    fleet = try Fleet(steps: [Fleet.step(30, bake: 30)])
+    try await fleet.run(seconds: 1)
+    for lease: Int64 in 1...3 {
+      try fleet.crash(lease)
+      try await fleet.run(seconds: 1)
+    }
+    #expect(try setbacks == 1 && fleet.canaries.isEmpty)
+    try await fleet.run(seconds: 3 * Fleet.leaseSeconds)
+    #expect(try fleet.canaries == [4])
+    try fleet.crash(4)
+    try await fleet.run(seconds: Fleet.leaseSeconds + Self.pause + 1)
+    #expect(try fleet.record.failure?.signal == .crashed && fleet.exposed == [1, 2, 3, 4])
+  }
+
+  @Test mutating func aCanaryThatIsDownHoldsTheStepUntilItIsReplaced() async throws {
+    fleet = try Fleet(steps: [Fleet.step(100, bake: 10)], count: 3)
+    try await fleet.run(seconds: 1)
+    try fleet.crash(1)
+    try await fleet.run(seconds: 40)
+    #expect(try phase == .stalled && fleet.record.reason?.contains("i1 of") == true)
+    try fleet.start(4)
+    try await fleet.run(seconds: 2)
+    #expect(try phase == .passed)
+  }
+
+  @Test mutating func aReplacementMayArriveBeforeTheSilenceShows() async throws {
+    fleet = try Fleet(steps: [Fleet.step(100, bake: 10)], count: 1)
+    try await fleet.run(seconds: 1)
+    try fleet.start(2)
+    try await fleet.run(seconds: 2)
+    fleet.lose(1)
+    try await fleet.run(seconds: 11)
+    #expect(try phase == .passed)
+  }
+
+  @Test mutating func anotherServiceReplacesNoCanary() async throws {
+    fleet = try Fleet(steps: [Fleet.step(1, bake: 10)], count: 3)
+    try fleet.start(20, following: [Fleet.api, "/production/mail/"])
+    try await fleet.run(seconds: 1)
+    try fleet.crash(20)
+    try await fleet.run(seconds: 60)
+    #expect(try phase == .stalled && fleet.exposed == [1, 20])
+  }
+
+  @Test mutating func onlyACanarysFirstRestartIsNoSetback() async throws {
+    try await fleet.run(seconds: 25)
+    try await restart(1, after: .stop)
+    try await fleet.run(seconds: 20)
+    #expect(try phase == .baking && setbacks == 0)
+    try await restart(1, after: .stop)
+    #expect(try setbacks == 1)
+  }
+
+  @Test mutating func aCandidateThatStopsEachCanaryReachesOnlyFour() async throws {
+    for lease: Int64 in 1...4 {
+      try await fleet.run(seconds: 1)
+      #expect(try fleet.canaries == [lease])
+      fleet.exit(lease)
+    }
+    try await fleet.run(seconds: Self.pause)
+    #expect(try fleet.record.failure?.signal == .crashed && fleet.exposed == [1, 2, 3, 4])
+  }
+
+  /// Each instance has crashed once in each of the last bakes, so the allowance is two.
+  @Test(arguments: [(6, 2, true), (6, 3, false), (2, 1, false)])
+  mutating func twiceTheMedianIsAllowed(busyBakes: Int, crashes: Int, passes: Bool) async throws {
+    for bake in 0..<busyBakes {
+      for instance in 1...10 { try log(.crash, of: instance, secondsAgo: 30 * bake + 10) }
+    }
+    try await fleet.run(seconds: 20)
+    for _ in 0..<crashes { try await restart(1, after: .crash) }
+    try await fleet.run(seconds: 14)
+    #expect(try phase == (passes ? .passed : .baking))
+  }
+
+  @Test(arguments: [(1, 3, 2), (1, 2, 1), (6, 3, 1)])
+  mutating func aSickMinorityIsLeftOut(instances: Int, faults: Int, canary: Int64) async throws {
+    for instance in 1...instances {
+      for _ in 0..<faults { try log(.crash, of: instance, secondsAgo: 10) }
+    }
+    try await fleet.run(seconds: 1)
+    #expect(fleet.exposed == [canary])
+  }
+
+  @Test mutating func canariesWithinMaxFailedCostTheOthersNothing() async throws {
+    fleet = try Fleet(steps: [Fleet.step(100, bake: 10)], count: 4) { $0.maxFailedPercent = 25 }
+    try await fleet.run(seconds: 1)
+    for _ in 0..<5 { try await restart(1, after: .crash) }
+    try await fleet.run(seconds: 5)
+    #expect(try phase == .passed && fleet.record.prefixes[0].provenBy == "i2")
+  }
+
+  /// The master keeps running, and the workers send no process ID.
+  @Test(arguments: [true, false])
+  mutating func onlyUnhealthyExitsOfWorkersFail(isUnhealthy: Bool) async throws {
+    fleet = try Fleet(steps: [Fleet.step(100, bake: 600)], count: 0)
+    var relay = ModelRelay()
+    var traits = InstanceTraits()
+    traits.parent = "web:1"
+    try relay.start("web:1", traits: traits, draw: Draw(1), in: fleet, at: 0)
+    for process in 2...12 {
+      try relay.start("web:\(process)", traits: traits, draw: Draw(1), in: fleet, at: 0)
+      for _ in 0..<5 {
+        try relay.advance(in: fleet, at: 0)
+        try await fleet.run(seconds: 1)
+      }
+      let hasCandidate: Bool = relay.candidates(of: "web:\(process)") == [true]
+      try relay.end(
+        "web:\(process)", as: .clean, isUnhealthy: isUnhealthy && hasCandidate, in: fleet, at: 0)
+    }
+    #expect(try fleet.record.failure?.signal == (isUnhealthy ? .crashed : nil))
+  }
+
+  @Test mutating func allFollowersOfAProcessAreSelected() async throws {
+    let common: String = "/production/common/"
+    fleet = try Fleet(
+      steps: [Fleet.step(50, labels: ["zone": "a"])], changes: [[Fleet.api, common]], count: 0)
+    for (lease, prefix) in zip(Int64(1)..., [Fleet.api, Fleet.api, common, common]) {
+      try fleet.start(lease, following: [prefix], labels: prefix == common ? [:] : ["zone": "a"]) {
+        $0.isLibrary = true
+        $0.process = ProcessIdentity(id: 1 + lease % 2, isWorker: false)
+        $0.canary?.draw = Draw(UInt64(2 - lease % 2))
+      }
+    }
+    try await fleet.run(seconds: 11)
+    #expect(try phase == .passed && fleet.exposed == [1, 3])
+  }
+
+  @Test(arguments: [true, false])
+  mutating func theRecordSaysWhatIsUntested(isTested: Bool) async throws {
+    fleet = try Fleet(steps: [Fleet.step(1)], count: 0) { $0.checks = isTested ? ["errors"] : [] }
+    let selection = Selection(
+      source: "acme", attempt: 1, commit: Fleet.commit(1), step: 1, entries: [], ttlSeconds: 1)
+    try fleet.start(1) {
+      $0.startedOn = isTested ? CandidateReport(of: selection, verdict: .accepted).staged : nil
+    }
+    try await fleet.run(seconds: 11)
+    let lines: [String] = [
+      "no process started on the candidate: i1 of /production/api/",
+      "no check ran: /production/api/",
+    ]
+    #expect(try phase == .passed)
+    #expect(try UntestedParts(of: fleet.record).linesSoFar == (isTested ? [] : lines))
+  }
+}
