@@ -27,6 +27,8 @@ struct FaultScenario: Sendable, CustomTestStringConvertible {
   enum Harm: Hashable, Sendable {
     case rejection
     case crashOnReload, crashAtStartup, lateCrash
+    /// Only a library's process that was running on the live keys crashes. A restart with the candidate works.
+    case crashInHook
     /// The candidate crashes an instance this often in 100 bakes.
     case randomCrashes(Int)
     /// The instance crashes, or exits with 0, and nothing restarts it.
@@ -53,7 +55,8 @@ struct FaultScenario: Sendable, CustomTestStringConvertible {
     .init("good: a crash an hour", [.crashes(17)], limit: 2),
     .init("good: 3 crashes an hour", [.crashes(50)], limit: 2),
     .init("good: 12 crashes an hour", [.crashes(200)], limit: 2),
-    .init("good: 30 kills an hour", [.kills(500)], limit: 2),
+    // A killed sidecar can't log its fault, so that is never usual.
+    .init("good: 30 kills an hour", [.kills(500)], limit: nil),
     .init("good: database outage", [.outage], limit: 10),
     .init("good: sick instance", [.sickInstance], limit: 2),
     .init("good: recycling", [.recycling], limit: 2),
@@ -72,5 +75,6 @@ struct FaultScenario: Sendable, CustomTestStringConvertible {
     .init("harmful: crash for good", harm: .crashForGood, limit: 0),
     .init("harmful: exit for good", harm: .exitForGood, limit: nil),
     .init("harmful: hang with a probe", harm: .hang, limit: 0),
+    .init("harmful: crash only in a hook", harm: .crashInHook, limit: 0),
   ]
 }

@@ -69,7 +69,7 @@ struct FaultyFleet {
     let size = Self.sizes[.random(in: Self.sizes.indices, using: &random)]
     self.scenario = scenario
     canaries = size.canaries
-    kind = .allCases[.random(in: 0...2, using: &random)]
+    kind = .allCases[.random(in: (scenario.harm == .crashInHook ? 1 : 0)...2, using: &random)]
     backsOff = .random(using: &random)
     let percent = Double(100 * size.canaries / size.instances)
     fleet = try MonitoredFleet(
@@ -79,6 +79,11 @@ struct FaultyFleet {
     for event in scenario.events { schedule(event) }
   }
 
+  var description: String {
+    "\(canaries) of \(slots.count), \(kind), \(backsOff ? "with" : "no") backoff"
+  }
+  /// True if the candidate is running well on every instance, so that going live changes nothing.
+  var isSettled: Bool { scenario.harm == .crashInHook && exposed.count == slots.count }
   var minutes: Int { Int(now - Self.start) / 60 }
 
   /// Returns the record at the end of the rollout, or at the deadline.
@@ -160,6 +165,7 @@ struct FaultyFleet {
     return switch scenario.harm {
     case .crashOnReload: true
     case .crashAtStartup: process.hasStartedOnCandidate
+    case .crashInHook: !process.hasStartedOnCandidate
     case .lateCrash: now - since >= 480
     default: false
     }

@@ -10,6 +10,12 @@ private typealias Fleet = MonitoredFleet
 struct RolloutFaultTests {
   private static let pause: Int = 4 * Fleet.leaseSeconds
 
+  private static let candidate: StagedCommit = CandidateReport(
+    of: Selection(
+      source: "acme", attempt: 1, commit: Fleet.commit(1), step: 1, entries: [], ttlSeconds: 1),
+    verdict: .accepted
+  ).staged
+
   private var fleet: Fleet
   /// The lease of each instance's current process.
   private var leases: [Int64: Int64] = [:]
@@ -32,21 +38,23 @@ struct RolloutFaultTests {
     try fleet.start(lastLease) { record in
       record.instance = "i\(instance)"
       record.canary?.name = record.instance
+      record.startedOn = Self.candidate
       record.canary?.draw = Draw(UInt64(instance))
     }
     try await fleet.run(seconds: 1)
   }
 
   /// Logs a fault on the live keys.
-  private mutating func log(_ kind: ProcessFault.Kind, of instance: Int, secondsAgo: Int = 0) throws
-  {
+  private mutating func log(
+    _ kind: ProcessFault.Kind, of instance: Int, process: Int64? = nil, secondsAgo: Int = 0
+  ) throws {
     lastLease += 1
     var record = ConsumerRecord(instance: "i\(instance)", prefix: Fleet.api)
     record.accepted = .init(revision: 1, keys: 1, since: "")
     record.canary = CanaryProfile(
       name: record.instance, draw: Draw(UInt64(instance)), labels: [:], leaseSeconds: 1)
     var fault = try #require(
-      ProcessFault(of: record, id: lastLease, after: .crash, hasMarker: false, as: kind))
+      ProcessFault(of: record, id: process ?? lastLease, after: .crash, hasMarker: false, as: kind))
     fault.time = fleet.now - Int64(secondsAgo)
     try fleet.put(fault, at: fault.key)
   }
@@ -62,7 +70,7 @@ struct RolloutFaultTests {
 
   @Test(arguments: [true, false])
   mutating func theThirdSetbackPausesAndThenFails(failsOver: Bool) async throws {
-    try await fleet.run(seconds: 1)
+    try await fleet.run(seconds: 10)
     for _ in 0..<3 {
       #expect(try phase == .baking)
       if failsOver { fleet.restartMonitor() }
@@ -125,6 +133,57 @@ struct RolloutFaultTests {
     try fleet.start(4)
     try await fleet.run(seconds: 2)
     #expect(try phase == .passed)
+  }
+
+  @Test mutating func anInstanceThatFallsSilentNeedsNoReplacementIfAllAreCanaries() async throws {
+    fleet = try Fleet(steps: [Fleet.step(100, bake: 10)], count: 3)
+    try await fleet.run(seconds: 9)
+    fleet.lose(1)
+    try await fleet.run(seconds: 11)
+    #expect(try phase == .passed)
+  }
+
+  @Test mutating func aRestartedProcessAnswersNoRollCallForItsPredecessor() async throws {
+    fleet = try Fleet(steps: [Fleet.step(1, bake: 10)], count: 1)
+    try await fleet.run(seconds: 8)
+    fleet.dead = [1]
+    try fleet.start(11) { $0.canary?.draw = Draw(1) }
+    try await fleet.run(seconds: 4)
+    fleet.lose(1)
+    try await fleet.run(seconds: 1)
+    #expect(try phase == .baking && setbacks == 1)
+  }
+
+  @Test(arguments: [true, false])
+  mutating func aCrashRightAfterAReloadIsRepeatedOnOneMoreInstance(repeats: Bool) async throws {
+    try await fleet.run(seconds: 1)
+    try await restart(1, after: .crash)
+    try await fleet.run(seconds: Fleet.leaseSeconds)
+    if repeats { try await restart(2, after: .crash) }
+    try await fleet.run(seconds: 32)
+    let record: RolloutRecord = try fleet.record
+    #expect(record.phase == (repeats ? .failed : .passed))
+    #expect(fleet.exposed.intersection(1...10) == [1, 2])
+  }
+
+  @Test mutating func aProcessThatHadTheCandidateDoesNotClearIt() async throws {
+    fleet = try Fleet(steps: [Fleet.step(30, bake: 30)])
+    try await fleet.run(seconds: 10)
+    for _ in 0..<3 { try await restart(1, after: .crash) }
+    for instance in 2...3 { try log(.crash, of: instance, process: Int64(instance)) }
+    try await fleet.run(seconds: Self.pause)
+    #expect(try phase == .failed)
+  }
+
+  @Test mutating func theRecordsOfACrashLoopShareNoName() async throws {
+    fleet = try Fleet(steps: [Fleet.step(1, bake: 30)], count: 0)
+    try fleet.start(1) { $0.canary?.draw = Draw(1_000) }
+    for lease: Int64 in 100..<112 {
+      try fleet.start(lease) { $0.canary?.draw = Draw(7) }
+      fleet.exit(lease - 4)
+      if lease > 102 { try await fleet.run(seconds: 1) }
+    }
+    #expect(!fleet.exposed.isEmpty)
   }
 
   @Test mutating func aReplacementMayArriveBeforeTheSilenceShows() async throws {
@@ -233,11 +292,7 @@ struct RolloutFaultTests {
   @Test(arguments: [true, false])
   mutating func theRecordSaysWhatIsUntested(isTested: Bool) async throws {
     fleet = try Fleet(steps: [Fleet.step(1)], count: 0) { $0.checks = isTested ? ["errors"] : [] }
-    let selection = Selection(
-      source: "acme", attempt: 1, commit: Fleet.commit(1), step: 1, entries: [], ttlSeconds: 1)
-    try fleet.start(1) {
-      $0.startedOn = isTested ? CandidateReport(of: selection, verdict: .accepted).staged : nil
-    }
+    try fleet.start(1) { $0.startedOn = isTested ? Self.candidate : nil }
     try await fleet.run(seconds: 11)
     let lines: [String] = [
       "no process started on the candidate: i1 of /production/api/",

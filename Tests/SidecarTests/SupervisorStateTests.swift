@@ -21,6 +21,14 @@ struct SupervisorStateTests {
     #expect(state.step(.cleanedUp) == [.start(new), .probe(trial: 2, .untilTimeout)])
   }
 
+  @Test mutating func aFailedStartIsRetriedByAStartEvenIfKeysAreSignaled() {
+    state = SupervisorState(reload: .signal(SIGHUP))
+    becomeReady()
+    #expect(state.step(.restartWithCandidate(new)) == [.stop(signal: SIGTERM)])
+    #expect(state.step(.exited(status: 143)) == [.cleanUp])
+    #expect(state.step(.cleanedUp) == [.start(new), .probe(trial: 2, .untilTimeout)])
+  }
+
   @Test mutating func aReadyProgramThatExitsEndsTheSupervisor() {
     becomeReady()
     #expect(state.step(.exited(status: 3)) == [.cleanUp])

@@ -216,7 +216,9 @@ package actor ProgramConsumer {
     do {
       try await file?.replace(by: variables.scriptBytes, of: keys)
       if plan != .keep {
-        let result: TrialResult = await supervisor.apply(candidate: try variables.environment())
+        let result: TrialResult = await supervisor.apply(
+          candidate: try variables.environment(),
+          restarts: state.needsRestart(withCandidate: variables))
         outcome = state.note(result, ofCandidate: variables)
       }
     } catch {

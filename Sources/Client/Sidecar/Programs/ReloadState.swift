@@ -44,6 +44,8 @@ struct ReloadState {
   private(set) var isFailing: Bool = false
   /// True if the program was last started or signaled with a candidate that has not been promoted.
   private(set) var hasCandidate: Bool = false
+  /// The candidate with which the program has failed to start.
+  private var failedStart: Variables?
   private let settings: ProgramSettings
   private var condition: Condition = .notStarted
   private var current: Variables?
@@ -109,10 +111,16 @@ struct ReloadState {
     if outcome == .complete, wasRunning {
       outcome = .fail(reason: "the program exited with code 0 before it was ready")
     }
+    if case .fail = outcome, !wasRunning { failedStart = variables }
     lastGood = good
     isFailing = false
     hasCandidate = hasCandidate || (result != .refused && result != .interrupted)
     return outcome
+  }
+
+  /// Returns true if the program has failed to start with a candidate. A signal would not repeat that test.
+  func needsRestart(withCandidate variables: Variables) -> Bool {
+    failedStart.map(variables.hasValues) == true
   }
 
   /// Notes that the program is ready with variables that are live, as after the promotion of its candidate.

@@ -49,9 +49,11 @@ actor Supervisor {
   }
 
   /// Does what `apply` does, but returns early after `abandonCandidate`.
-  func apply(candidate variables: ProgramVariables) async -> TrialResult {
+  ///
+  /// - Parameter restarts: true to restart a program that is usually signaled.
+  func apply(candidate variables: ProgramVariables, restarts: Bool) async -> TrialResult {
     self.variables = variables
-    return await ask(.applyCandidate(variables))
+    return await ask(restarts ? .restartWithCandidate(variables) : .applyCandidate(variables))
   }
 
   /// Ends the trial of a candidate, if one is in progress.

@@ -35,6 +35,8 @@ struct SupervisorState {
     case apply(ProgramVariables)
     /// Like `apply`, but `abandon` ends the trial early. Unless the program gets ready, an `apply` or `end` follows.
     case applyCandidate(ProgramVariables)
+    /// Like `applyCandidate`, but the program is restarted even if it is usually signaled.
+    case restartWithCandidate(ProgramVariables)
     /// The candidate was withdrawn. It has no effect on the trial of live keys.
     case abandon
     /// Asks for one more readiness check of the running program.
@@ -93,10 +95,14 @@ struct SupervisorState {
     switch event {
     case .apply(let variables):
       candidate = nil
-      return apply(variables)
+      return apply(variables, by: reload)
     case .applyCandidate(let variables):
       candidate = .inTrial
-      return apply(variables)
+      return apply(variables, by: reload)
+    case .restartWithCandidate(let variables):
+      candidate = .inTrial
+      guard case .signal = reload else { return apply(variables, by: reload) }
+      return apply(variables, by: .restart(stoppedBy: SIGTERM))
     case .abandon: return abandon()
     case .recheck:
       candidate = nil
@@ -122,7 +128,7 @@ struct SupervisorState {
     }
   }
 
-  private mutating func apply(_ variables: ProgramVariables) -> [Action] {
+  private mutating func apply(_ variables: ProgramVariables, by reload: ProgramReload) -> [Action] {
     switch (phase, reload) {
     case (.notStarted, _), (.down, _):
       return start(variables)

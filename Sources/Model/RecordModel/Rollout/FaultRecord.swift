@@ -33,27 +33,32 @@ package struct FaultRecord: Hashable, Sendable, Codable {
     }
   }
 
-  /// A canary that a fault has ended, and that has not returned.
+  /// A canary whose test another instance must repeat.
   package struct Casualty: Hashable, Sendable, Codable {
     package let instance: String
     /// The IDs of the instance and of its service.
     package let id: Draw
     package let service: Draw
     /// The number of the service's other canaries. Any further one replaces this one.
-    package var peers: Int
+    package var peers: Int = 0
+    package let kind: ProcessFault.Kind
     package let since: Int64
     /// False if such faults are usual.
     package let isSuspicious: Bool
+    /// True if it failed right after a reload. It then stays on the list even if it returns.
+    package let followsReload: Bool
 
     package init(
-      instance: String, id: Draw, service: Draw, peers: Int, since: Int64, isSuspicious: Bool
+      instance: String, id: Draw, service: Draw, kind: ProcessFault.Kind, since: Int64,
+      isSuspicious: Bool, followsReload: Bool
     ) {
       self.instance = instance
       self.id = id
       self.service = service
-      self.peers = peers
+      self.kind = kind
       self.since = since
       self.isSuspicious = isSuspicious
+      self.followsReload = followsReload
     }
   }
 

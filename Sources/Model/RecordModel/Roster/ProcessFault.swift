@@ -2,7 +2,7 @@ import ConfigModel
 
 /// An entry in the fault log of a prefix, from which a rollout learns which faults are usual.
 ///
-/// Each kind has 256 keys, of which the process's ID chooses one. An overflow therefore loses entries, which can only
+/// Each kind has 256 keys, of which a hash of the process's ID chooses one. An overflow therefore loses entries, which can only
 /// lower what counts as usual.
 package struct ProcessFault: Hashable, Sendable, Codable {
   package enum Kind: String, Hashable, Sendable, Codable {
@@ -19,7 +19,6 @@ package struct ProcessFault: Hashable, Sendable, Codable {
 
   /// The time for which an entry is kept, at least.
   package static let lifetimeSeconds: Int64 = 6 * 3_600
-  private static let slots: UInt64 = 256
   private static let keyStart: String = RecentInstance.directory + "fault-"
 
   /// The ID under which the process has reported: its lease, or its number at a relay.
@@ -75,7 +74,7 @@ package struct ProcessFault: Hashable, Sendable, Codable {
 
   package var key: String {
     ReservedKeys.consumers(of: prefix) + Self.keyStart
-      + "\(kind.rawValue)-\(UInt64(bitPattern: id) % Self.slots)"
+      + "\(kind.rawValue)-\(String(id).byteHash)"
   }
 
   /// The name of the entry's lease. It changes every few hours, so that new entries don't keep old ones alive.

@@ -49,6 +49,9 @@ struct BakeEvidence: Sendable {
   /// The latest end of a bake that still needs a roll call and readings; nil if there is none.
   var latestEnd: (time: Duration, rollCall: Int)? { ends.values.max { $0.time < $1.time } }
 
+  /// The earliest roll call that followed the end of a bake; nil if none has ended.
+  var firstRollCall: Int? { ends.values.map(\.rollCall).min() }
+
   func start(of instance: CanaryCensus.Instance, in prefix: String) -> Duration? {
     runs[Canary(prefix: prefix, id: instance.id)]?.start
       ?? saved[Canary(prefix: prefix, id: instance.anchor)]

@@ -76,11 +76,14 @@ extension CanaryCensus {
     var isAdded: Bool = false
     /// True if the monitor has seen the instance accept the live keys.
     var wasHealthy: Bool = false
+    /// The number of processes that serve on their own. See `Namesakes`.
+    var serverCount: Int
 
     /// - Precondition: there is at least one process.
     init(_ processes: [Process]) {
       id = processes[0].instanceID
       self.processes = processes
+      serverCount = max(1, processes.count { !$0.isWorker })
       var folders: Set<String> = processes[0].folders
       var service: Service = processes[0].service
       for process in processes.dropFirst() {
@@ -128,11 +131,12 @@ extension CanaryCensus {
       processes.contains { $0.profile.flatMap { entry?.selects($0) } == true }
     }
 
-    /// Returns true if the canary was alive after a roll call was written. Its record doesn't show that: it outlasts
-    /// a crash by a lease, and a new leader extends every lease.
+    /// Returns true if each process of the canary was alive after a roll call was written. A record doesn't show that: it
+    /// outlasts a crash by a lease, and a new leader extends every lease.
     func repeats(_ rollCall: Int?) -> Bool {
       guard let rollCall else { return false }
-      return processes.contains { $0.hasAccepted && $0.report?.rollCall ?? .min >= rollCall }
+      return processes.contains(where: \.hasAccepted)
+        && processes.allSatisfy { $0.report == nil || $0.report?.rollCall ?? .min >= rollCall }
     }
   }
 }

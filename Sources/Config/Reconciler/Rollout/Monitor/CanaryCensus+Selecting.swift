@@ -91,7 +91,8 @@ extension CanaryCensus.Group {
 
   /// Adds a canary to each service that has too few, while the entries can't grow.
   fileprivate mutating func addReplacements(for down: DownCanaries, without leftOut: Set<Draw>) {
-    let services = Dictionary(grouping: instances, by: \.service).map { ($0.key.id, $0.value) }
+    let services = Dictionary(grouping: instances.filter { !down.contains($0) }, by: \.service).map
+    { ($0.key.id, $0.value) }
     for (service, members) in services.sorted(by: { $0.0 < $1.0 }) {
       let spare: [CanaryCensus.Instance] = members.filter { instance in
         !entries.contains { instance.isSelected(by: $0) }

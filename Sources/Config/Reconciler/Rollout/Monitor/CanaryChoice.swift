@@ -97,8 +97,3 @@ extension [CanaryCensus.Instance] {
 
   fileprivate var draws: [Draw] { compactMap(\.profile?.draw) }
 }
-
-extension CanaryCensus.Instance {
-  /// The number of processes that serve on their own. A killed process and its successor may both have a record.
-  fileprivate var serverCount: Int { max(1, processes.count { !$0.isWorker }) }
-}

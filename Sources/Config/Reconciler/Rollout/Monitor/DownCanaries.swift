@@ -1,9 +1,10 @@
 import RecordModel
 
-/// The canaries of one prefix that a fault has ended, and that have not returned. Times are in seconds since 1970.
+/// The canaries of one prefix whose test another instance must repeat. Times are in seconds since 1970.
 ///
-/// Each keeps its place for one record TTL, since its supervisor's restart is the best repetition of the test. After that,
-/// its service gets one more canary, however many are down.
+/// Those are the ones that a fault has ended and that have not returned, and the ones that failed right after they had
+/// reloaded the candidate, which no restart repeats. Each keeps its place for one record TTL. After that, its service
+/// gets one more canary, however many are down.
 struct DownCanaries {
   private(set) var casualties: [FaultRecord.Casualty]
   /// See `FaultRecord.firstAbsence`.
@@ -13,6 +14,7 @@ struct DownCanaries {
   /// The times at which canaries have recently joined the step's first ones.
   private var arrivals: [Int64: Int64] = [:]
   private var offered: (step: Int?, instances: Set<Int64>) = (nil, [])
+  private var running: Set<Draw> = []
 
   init(of record: FaultRecord) {
     casualties = record.down ?? []
@@ -20,13 +22,20 @@ struct DownCanaries {
   }
 
   var isEmpty: Bool { casualties.isEmpty }
+  /// The number of those that are not running.
+  var lost: Int { casualties.count { !running.contains($0.id) } }
+
+  func contains(_ instance: CanaryCensus.Instance) -> Bool {
+    casualties.contains { $0.id == instance.recordID }
+  }
 
   /// Notes the canaries that have returned, joined or left.
   mutating func observe(_ group: CanaryCensus.Group, ttl: Int64, at now: Int64) {
     dueTime = now - ttl
+    running = Set(group.instances.map(\.recordID))
     let canaries: [CanaryCensus.Instance] = group.instances.filter(\.isOffered)
     if offered.step == group.stored?.step, !offered.instances.isEmpty || !isEmpty {
-      for canary in canaries where !offered.instances.contains(canary.id) {
+      for canary in canaries where !offered.instances.contains(canary.id) && !contains(canary) {
         arrivals[canary.id] = now
       }
     }
@@ -34,11 +43,11 @@ struct DownCanaries {
     // Silence shows only after a TTL, so a lost host's replacement may have come first.
     arrivals = arrivals.filter { now - $0.value <= 2 * ttl }
     guard !isEmpty else { return }
-    let running = Set(group.instances.map { Draw(UInt64(bitPattern: $0.id)) })
-    let returned: [FaultRecord.Casualty] = casualties.filter { running.contains($0.id) }
-    casualties.removeAll { running.contains($0.id) }
-    for casualty in returned { arrivals[Int64(bitPattern: casualty.id.value)] = nil }
-    let counts: [Draw: Int] = Self.counts(of: canaries)
+    let returned: [FaultRecord.Casualty] = casualties.filter {
+      !$0.followsReload && running.contains($0.id)
+    }
+    casualties.removeAll(where: returned.contains)
+    let counts: [Draw: Int] = counts(of: canaries)
     for (index, casualty) in casualties.enumerated() {
       casualties[index].peers = min(
         casualty.peers + returned.count { $0.service == casualty.service },
@@ -46,39 +55,42 @@ struct DownCanaries {
     }
   }
 
-  /// Adds the canary of a crash or of silence, unless another of its processes is running.
+  /// Adds the canary of a crash or of silence, unless another of its processes repeats the test.
   mutating func add(
     _ fault: CanaryFault, isSuspicious: Bool, in group: CanaryCensus.Group, at now: Int64
   ) {
+    let followsReload: Bool = fault.followsReload && isSuspicious
     guard fault.kind == .crash || fault.kind == .silence, let instance = fault.instance,
-      case let id = Draw(UInt64(bitPattern: instance.id)),
-      !group.instances.contains(where: { $0.id == instance.id }),
-      !casualties.contains(where: { $0.id == id }), casualties.count < MonitorLimits.downCanaries
+      followsReload || !running.contains(instance.recordID),
+      casualties.count < MonitorLimits.downCanaries, !contains(instance)
     else { return }
     let service: Draw = instance.service.id
+    casualties.append(
+      .init(
+        instance: oneLine(instance.name, bytes: 100), id: instance.recordID, service: service,
+        kind: fault.kind, since: fault.kind == .silence ? dueTime : now,
+        isSuspicious: isSuspicious, followsReload: followsReload))
     let peers: Int =
-      Self.counts(of: group.instances.filter { $0.isOffered && arrivals[$0.id] == nil })[service]
-      ?? 0
+      counts(of: group.instances.filter { $0.isOffered && arrivals[$0.id] == nil })[service] ?? 0
     for index in casualties.indices where casualties[index].service == service {
       casualties[index].peers = peers
     }
-    casualties.append(
-      .init(
-        instance: oneLine(instance.name, bytes: 100), id: id, service: service, peers: peers,
-        since: fault.kind == .silence ? dueTime : now, isSuspicious: isSuspicious))
   }
 
-  /// Returns true if canaries have stayed away on a second occasion.
+  /// Notes the canaries that have become overdue.
   ///
   /// - Parameter tolerated: the number of canaries that may fail.
-  mutating func hasRepeated(beyond tolerated: Int, at now: Int64) -> Bool {
+  /// - Returns: the number of the occasion on which that has just happened; nil if it hasn't.
+  mutating func takeAbsence(beyond tolerated: Int, at now: Int64) -> Int? {
     let overdue: [FaultRecord.Casualty] = casualties.filter {
       $0.isSuspicious && $0.since <= dueTime
     }
-    guard overdue.count > tolerated else { return false }
-    let first: Int64 = firstAbsence ?? now
-    firstAbsence = first
-    return overdue.contains { $0.since >= first }
+    guard overdue.count > tolerated else { return nil }
+    guard let firstAbsence else {
+      firstAbsence = now
+      return 1
+    }
+    return overdue.contains { $0.since >= firstAbsence } ? 2 : nil
   }
 
   mutating func forget() {
@@ -86,23 +98,35 @@ struct DownCanaries {
     firstAbsence = nil
   }
 
-  /// Returns the number of canaries that a service must have while some of the prefix are down.
+  /// Returns the number of other canaries that a service must have.
   func canariesNeeded(by service: Draw) -> Int {
     let own: [FaultRecord.Casualty] = casualties.filter { $0.service == service }
     guard let peers: Int = own.first?.peers else { return 1 }
     return own.allSatisfy { $0.since <= dueTime } ? peers + 1 : 0
   }
 
-  /// Returns the canaries for which no other instance has taken over.
+  /// Returns the canaries that hold the step, because no other instance has taken over.
+  ///
+  /// An autoscaler may end an instance without a sign-off, so silence holds it only if the service has no other canary.
   func unreplaced(in group: CanaryCensus.Group) -> [FaultRecord.Casualty] {
     guard !isEmpty else { return [] }
-    let counts: [Draw: Int] = Self.counts(of: group.instances.filter(\.hasAccepted))
-    return casualties.filter { counts[$0.service] ?? 0 <= $0.peers }
+    let counts: [Draw: Int] = counts(of: group.instances.filter(\.hasAccepted))
+    return casualties.filter { casualty in
+      counts[casualty.service] ?? 0 <= casualty.peers
+        && (casualty.since > dueTime
+          || !running.contains(casualty.id) && (casualty.kind == .crash || casualty.peers == 0))
+    }
   }
 
-  private static func counts(of instances: [CanaryCensus.Instance]) -> [Draw: Int] {
-    Dictionary(
-      Dictionary(grouping: instances, by: \.service).map { ($0.key.id, $0.value.count) },
-      uniquingKeysWith: +)
+  private func counts(of instances: [CanaryCensus.Instance]) -> [Draw: Int] {
+    let own = Set(casualties.map(\.id))
+    let services = Dictionary(grouping: instances.filter { !own.contains($0.recordID) }) {
+      $0.service
+    }
+    return Dictionary(services.map { ($0.key.id, $0.value.count) }, uniquingKeysWith: +)
   }
+}
+
+extension CanaryCensus.Instance {
+  fileprivate var recordID: Draw { Draw(UInt64(bitPattern: id)) }
 }

@@ -8,6 +8,8 @@ struct CanaryFault {
   var program: ProgramTag?
   /// See `FaultRecord.Setback.isUnexplained`.
   var isUnexplained: Bool = false
+  /// True if the process had reloaded the candidate at most one record TTL earlier.
+  var followsReload: Bool = false
   /// Nil if no observation has shown the instance, as for a job.
   var instance: CanaryCensus.Instance?
 
@@ -30,12 +32,15 @@ struct FaultDetector {
   /// Those faults; nil before the first observation.
   private var known: Set<Report>?
   private(set) var previous: [CanaryCensus.Instance] = []
-  /// The instances that have ended on the live keys since the observation before, each with the process that shows that.
-  private(set) var liveExits: [(instance: CanaryCensus.Instance, process: Int64)] = []
+  /// The times at which running processes have recently reloaded the candidate.
+  private var reloads: [Int64: Int64] = [:]
 
   init(after count: Int) { self.count = count }
 
-  mutating func observe(_ group: CanaryCensus.Group, attempt: Int64) -> [CanaryFault] {
+  /// - Parameter ttl: the canaries' record TTL in seconds.
+  mutating func observe(_ group: CanaryCensus.Group, attempt: Int64, ttl: Int64, at now: Int64)
+    -> [CanaryFault]
+  {
     var reports: Set<Report> = []
     let reported: [CanaryFault] = reportedFaults(in: group, attempt: attempt).filter {
       reports.insert(Report(process: $0.process, kind: $0.kind)).inserted
@@ -51,12 +56,19 @@ struct FaultDetector {
       previous = group.instances
     }
     let running = Set(group.instances.lazy.flatMap(\.processes).map(\.id))
-    liveExits = previous.filter { !$0.isOffered }.compactMap { instance in
-      instance.ended(beside: running).first.map { (instance, $0.id) }
-    }
-    let all: [CanaryCensus.Instance] = new.isEmpty ? [] : previous + group.instances
-    return new.map { attributed($0, among: all) }
+    let faults: [CanaryFault] = attributed(new, in: group, ttl: ttl, at: now)
+    noteReloads(in: group, ttl: ttl, at: now)
+    return faults
       + previous.compactMap { cleanExit(of: $0, in: group, beside: running, except: explained) }
+  }
+
+  private mutating func noteReloads(in group: CanaryCensus.Group, ttl: Int64, at now: Int64) {
+    reloads = reloads.filter { now - $0.value <= 2 * ttl }
+    let waiting = Set(previous.lazy.flatMap(\.processes).filter { !$0.hasAccepted }.map(\.id))
+    for process in group.instances.lazy.flatMap(\.processes)
+    where process.hasAccepted && waiting.contains(process.id) {
+      reloads[process.id] = now
+    }
   }
 
   private func reportedFaults(in group: CanaryCensus.Group, attempt: Int64) -> [CanaryFault] {
@@ -82,23 +94,36 @@ struct FaultDetector {
   }
 
   /// A process may have started and ended between two observations, so that only its name tells its instance.
-  private func attributed(_ fault: CanaryFault, among instances: [CanaryCensus.Instance])
-    -> CanaryFault
-  {
-    let name: String = ConsumerRecord(instance: fault.name, prefix: "").stableName
-    guard
-      let instance: CanaryCensus.Instance = instances.first(where: {
-        $0.processes.contains { $0.id == fault.process }
-      })
-        ?? instances.first(where: {
-          [name, fault.name].contains($0.name) && $0.service.program == fault.program
-        })
-    else { return fault }
-    var result: CanaryFault = fault
-    result.instance = instance
-    result.program = instance.service.program
-    if fault.kind == .silence { result.isUnexplained = instance.main.isLibrary }
-    return result
+  private func attributed(
+    _ faults: [CanaryFault], in group: CanaryCensus.Group, ttl: Int64, at now: Int64
+  ) -> [CanaryFault] {
+    guard !faults.isEmpty else { return [] }
+    var byProcess: [Int64: (CanaryCensus.Instance, CanaryCensus.Process)] = [:]
+    var byName: [InstanceName: CanaryCensus.Instance] = [:]
+    for instance in group.instances + previous {
+      byName[InstanceName(instance.name, program: instance.service.program)] = instance
+      for process in instance.processes { byProcess[process.id] = (instance, process) }
+    }
+    return faults.map { fault in
+      let names: [String] = [
+        fault.name, ConsumerRecord(instance: fault.name, prefix: "").stableName,
+      ]
+      var result: CanaryFault = fault
+      result.instance =
+        byProcess[fault.process]?.0
+        ?? names.lazy.compactMap { byName[InstanceName($0, program: fault.program)] }.first
+      guard let instance: CanaryCensus.Instance = result.instance else { return fault }
+      result.program = instance.service.program
+      if fault.kind == .silence { result.isUnexplained = instance.main.isLibrary }
+      if let process = byProcess[fault.process]?.1, process.startedOn != group.commit {
+        // A library that has not answered has failed in its reload. Silence shows one TTL late.
+        let reload: Int64? =
+          reloads[process.id] ?? (process.isLibrary && !process.hasAccepted ? now : nil)
+        result.followsReload =
+          reload.map { now - $0 <= (fault.kind == .silence ? 2 : 1) * ttl } == true
+      }
+      return result
+    }
   }
 
   private func cleanExit(
@@ -123,7 +148,7 @@ struct FaultDetector {
 extension CanaryCensus.Instance {
   /// Returns the processes that are gone. A server replaces its workers as a matter of routine, so those count only
   /// once no process is left.
-  fileprivate func ended(beside running: Set<Int64>) -> [CanaryCensus.Process] {
+  func ended(beside running: Set<Int64>) -> [CanaryCensus.Process] {
     let gone: [CanaryCensus.Process] = processes.filter { !running.contains($0.id) }
     return gone.count == processes.count ? gone : gone.filter { !$0.isWorker }
   }

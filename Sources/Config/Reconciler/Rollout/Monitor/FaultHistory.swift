@@ -1,12 +1,13 @@
 import RecordModel
 
+/// The faults that share an allowance.
+struct FaultCategory: Hashable {
+  let program: ProgramTag?
+  let kind: ProcessFault.Kind
+}
+
 /// The faults that a prefix's instances had on the live keys before a rollout.
 struct FaultHistory {
-  private struct Category: Hashable {
-    let program: ProgramTag?
-    let kind: ProcessFault.Kind
-  }
-
   private(set) var usual: [FaultRecord.Rate] = []
   /// The instances that kept failing, unless most of their program did.
   private(set) var leftOut: Set<Draw> = []
@@ -26,7 +27,7 @@ struct FaultHistory {
     }
     leaveOutSick(among: group.instances, by: faults)
     let categories = Dictionary(grouping: faults.filter { !isLeftOut($0.draw) }) {
-      Category(program: $0.program, kind: $0.kind)
+      FaultCategory(program: $0.program, kind: $0.kind)
     }
     for (category, found) in categories {
       // A mean would make a recent outage usual.

@@ -29,9 +29,13 @@ struct FaultVerdicts {
     let failures: [RolloutFault] = census.groups.filter { $0.terseRelay == nil }.compactMap {
       self[$0].observe($0, of: census.rollout, evidence: &evidence, at: now)
     }
+    for index in census.groups.indices {
+      let group: CanaryCensus.Group = census.groups[index]
+      self[group].namesakes.count(in: &census.groups[index], at: now)
+    }
     census.select(under: self)
     for group in census.groups where group.terseRelay == nil {
-      self[group].noteSelection(group, step: census.rollout.step)
+      self[group].exits.noteSelection(group, step: census.rollout.step)
     }
     return failures
   }

@@ -216,7 +216,9 @@ struct RolloutState: Sendable {
     let bake: Duration = .seconds(record.bakeSeconds)
     let held: [RolloutDoubt] = faults.explaining(faults.doubtsAfterBake(in: census), in: census)
     var doubts: [RolloutDoubt] =
-      held + census.doubtsAfterBake(rollCall: callAfterBake) + checks.doubtsAfterBake(about: record)
+      held
+      + census.doubtsAfterBake(rollCall: callAfterBake.map { max($0, evidence.firstRollCall ?? 0) })
+      + checks.doubtsAfterBake(about: record)
     if doubts.isEmpty {
       evidence.conclude(census, bake: bake, isMeasured: checks.hasReadings)
       faults.noteProofs(in: census, by: evidence)
@@ -246,7 +248,7 @@ struct RolloutState: Sendable {
       guard var counts: RolloutRecord.Prefix = group.counts else { return nil }
       evidence.write(to: &counts, of: group, limit: limit)
       counts.faults = faults[group].record
-      counts.lost = faults[group].down.casualties.count
+      counts.lost = faults[group].down.lost
       return counts
     }
   }
