@@ -88,7 +88,10 @@ struct RestlessFleet {
 
   private mutating func followSelection(of record: RolloutRecord) throws {
     let canaries: [Int64] = try fleet.canaries
-    if let first: Int = processes.compactMap(\.since).min(), first < now - Self.tick, harm == nil {
+    let isPaused: Bool = record.prefixes.contains { $0.faults?.pausedUntil != nil }
+    if let first: Int = processes.compactMap(\.since).min(), first < now - Self.tick, harm == nil,
+      !isPaused
+    {
       let isKept: Bool = processes.contains {
         $0.since ?? .max <= first + Self.tick && canaries.contains($0.lease)
       }

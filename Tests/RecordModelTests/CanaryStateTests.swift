@@ -61,9 +61,7 @@ struct CanaryStateTests {
     try begin([prefix()])
     state.reject(because: "busy")
     state.advance(to: .seconds(50))
-    state.noteLive(.accepted)
-    state.advance(to: .seconds(100))
-    state.noteLive(.rejected)
+    #expect(state.report?.reason == nil && state.deadline == nil)
     state.noteLive(.accepted)
     state.advance(to: .seconds(105))
     state.advance(to: .seconds(114))
@@ -80,7 +78,7 @@ struct CanaryStateTests {
     try begin([prefix()])
     try retry()
     state.reject(because: "no")
-    #expect(state.report?.reason == "no" && state.overlay.isEmpty && state.marker != nil)
+    #expect(state.report?.hasFailed == true && state.overlay.isEmpty && state.marker != nil)
     state.noteLive(.accepted)
     state.observe([try prefix(threshold: 200)])
     #expect(state.report?.verdict == .rejected && state.marker == nil && state.deadline == nil)
@@ -96,7 +94,7 @@ struct CanaryStateTests {
     state.noteLive(.rejected)
     #expect(state.report?.verdict == .rejected)
     state.noteLive(.accepted)
-    #expect(state.report?.verdict == .pending && state.deadline != nil)
+    #expect(state.report?.hasFailed == false && state.deadline != nil)
   }
 
   @Test mutating func theNextCandidateNeedsAReturnAndItsOwnMarker() throws {

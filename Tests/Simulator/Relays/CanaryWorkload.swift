@@ -111,7 +111,7 @@ struct CanaryWorkload {
         after: makeRequest(), from: content, as: fate == .reportsFailure ? .crash : .exit,
         reports: &relay.reports, at: now)
       let last: ConsumerRecord? = relay.summary.departures?.last?.records?.first
-      guard last?.candidate?.reason == verdict.reason else {
+      guard (last?.candidate?.hasFailed == true) == (fate == .rejectsAndExits) else {
         throw RelayViolation(8, "the rejection in a canary's last request is lost")
       }
     }

@@ -51,7 +51,7 @@ package struct CandidateReport: Hashable, Sendable, Codable {
   package var attempt: Int64
   package var commit: CommitID
   package var verdict: Verdict
-  /// The reason for a rejection, on one line and without secrets.
+  /// The reason for a rejection, on one line and without secrets; nil until the live keys have been checked again.
   package var reason: String?
   /// The latest `Selection.rollCall` that the instance has seen.
   package var rollCall: Int?

@@ -96,7 +96,8 @@ package struct CanaryState: Sendable {
     }
     let isInUse: Bool = isAccepted && !overlay.isEmpty
     var report = CandidateReport(
-      of: trial.selection, verdict: isInUse ? .accepted : .pending, reason: own?.reason)
+      of: trial.selection, verdict: isInUse ? .accepted : .pending,
+      reason: own?.isWithheld == false ? own?.reason : nil)
     if retried?.matches(trial.selection) == true { report.isRetry = true }
     return report
   }
@@ -152,8 +153,11 @@ package struct CanaryState: Sendable {
 
   /// Notes that the service was given the live keys, and has accepted or rejected them.
   package mutating func noteLive(_ verdict: CandidateReport.Verdict) {
-    // A rejection says little if the instance was rejecting everything at the time, so it tries again.
-    if liveVerdict == .rejected, verdict == .accepted { rejection?.isFinal = false }
+    // A rejection says nothing if the instance was rejecting everything at the time, so it starts over.
+    if liveVerdict == .rejected, verdict == .accepted, rejection != nil {
+      rejection?.isFinal = false
+      retried = nil
+    }
     if verdict != .accepted { rejection?.readySince = nil }
     rejection?.isWithheld = false
     liveVerdict = verdict

@@ -78,7 +78,12 @@ struct BakeEvidence: Sendable {
       expected[group.prefix] = programs.isEmpty ? nil : programs
       for instance in group.instances {
         let canary = Canary(prefix: group.prefix, id: instance.id)
-        if !instance.isSelected { runs[canary] = nil }
+        // A canary that has returned to the live keys starts over.
+        if !instance.isSelected
+          || instance.processes.contains(where: { $0.report?.hasFailed == true })
+        {
+          runs[canary] = nil
+        }
         guard instance.hasAccepted else { continue }
         var start: Duration = start(of: instance, in: group.prefix) ?? healthy
         if let last: Duration = runs[canary]?.lastSeen, last < latest { start += healthy - last }

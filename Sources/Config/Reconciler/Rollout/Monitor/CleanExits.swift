@@ -21,13 +21,15 @@ struct CleanExits {
   /// canary's place has none, or a value that stops each canary would reach them all.
   mutating func takeFirst(_ fault: CanaryFault, ttl: Int64, at now: Int64) -> Bool {
     guard fault.kind == .stop || fault.kind == .unhealthy,
-      !reserves.instances.contains(fault.instanceID),
       max(first.count, stopped.count) < MonitorLimits.recentFaults
     else { return false }
-    let time: Int64 = first[fault.instanceID] ?? now
-    first[fault.instanceID] = time
-    // The processes of a server exit one after another.
-    guard now - time < ttl else { return false }
+    // Without a record of their master, recycled workers look like a restart of their server.
+    if fault.kind == .unhealthy || fault.instance?.main.isWorker != true {
+      let time: Int64 = first[fault.instanceID] ?? now
+      first[fault.instanceID] = time
+      // The processes of a server exit one after another.
+      guard now - time < ttl, !reserves.instances.contains(fault.instanceID) else { return false }
+    }
     stopped.insert(fault.instanceID)
     return true
   }

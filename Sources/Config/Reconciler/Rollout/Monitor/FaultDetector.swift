@@ -85,7 +85,7 @@ struct FaultDetector {
     // A process that also rejects the live keys says nothing about the candidate.
     for process in group.instances.lazy.flatMap(\.processes)
     where process.report?.isRetry == true
-      && (process.isHealthy
+      && (process.isHealthy && (process.report?.reason != nil || process.hasAccepted)
         || known?.contains(Report(process: process.id, kind: .rejection)) == true)
     {
       faults.append(CanaryFault(kind: .rejection, process: process.id, name: process.name))
