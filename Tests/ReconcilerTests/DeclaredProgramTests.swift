@@ -74,7 +74,7 @@ struct DeclaredProgramTests {
     try fleet.end(fleet.start(.library), with: .crash)
     let worker: String = try fleet.start(.library)
     let record: RolloutRecord = try await rollOut(to: &fleet) { try $0.end(worker, with: .crash) }
-    #expect(record.phase == .failed)
+    #expect(record.phase == .stalled && record.prefixes[0].faults?.setbacks == 1)
   }
 
   @Test func aTerminalWithoutOtherServersIsTheCanary() async throws {
@@ -82,11 +82,11 @@ struct DeclaredProgramTests {
     try fleet.end(fleet.start(.execJob), with: .crash)
     let console: String = try fleet.start(.terminal)
     let record: RolloutRecord = try await rollOut(to: &fleet) { try $0.end(console, with: .crash) }
-    #expect(record.phase == .failed)
+    #expect(record.phase == .stalled && record.prefixes[0].faults?.setbacks == 1)
   }
 
-  @Test(arguments: [(2, .failed), (99, .passed)] as [(UInt8, RolloutRecord.Phase)])
-  func onlyACommandThatHasWorkedBlamesACandidate(command: UInt8, phase: RolloutRecord.Phase)
+  @Test(arguments: [(2, 1), (99, 0)] as [(UInt8, Int)])
+  func onlyACommandThatHasWorkedBlamesACandidate(command: UInt8, setbacks: Int)
     async throws
   {
     var fleet = try MixedFleet(seed: 1)
@@ -94,7 +94,8 @@ struct DeclaredProgramTests {
     let record: RolloutRecord = try await rollOut(to: &fleet) {
       try $0.end($0.start(.execJob, command: command), with: .crash)
     }
-    #expect(record.phase == phase)
+    #expect(record.prefixes[0].faults?.setbacks ?? 0 == setbacks)
+    #expect(record.phase == (setbacks > 0 ? .stalled : .passed))
   }
 
   @Test(arguments: [(6, ["libraryJob"]), (8, [])] as [(Int, [String])])

@@ -10,7 +10,7 @@ struct FaultScenario: Sendable, CustomTestStringConvertible {
     case kills(Int)
     /// A shared database is down for 10 seconds to 10 minutes, during the bake or in the hour before it.
     case outage, earlierOutage
-    /// One instance crashes soon after each start.
+    /// A single instance crashes soon after each start.
     case sickInstance
     /// Each instance is restarted about every three minutes.
     case recycling

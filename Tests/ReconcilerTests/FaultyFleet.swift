@@ -2,7 +2,7 @@ import RecordModel
 import RelayCore
 import TestSupport
 
-/// One rollout step with the default record TTL and timeout and a bake of ten minutes, after an hour on the live keys.
+/// A rollout step with the default record TTL and timeout and a bake of ten minutes, after an hour on the live keys.
 ///
 /// The seed chooses the fleet's size, its kind of consumer and its supervisor.
 struct FaultyFleet {

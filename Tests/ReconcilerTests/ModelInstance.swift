@@ -30,6 +30,7 @@ struct ModelInstance {
     canary.noteStart()
   }
 
+  var profile: CanaryProfile { canary.profile }
   private var markerKey: String { ReservedKeys.trial(of: record.prefix, lease: lease) }
   private var marker: TrialMarker? {
     canary.marker.map {

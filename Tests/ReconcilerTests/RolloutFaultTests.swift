@@ -6,7 +6,7 @@ import Testing
 
 private typealias Fleet = MonitoredFleet
 
-/// One test for each rule about faults. The instance `iN` has the draw N, and its later processes have other leases.
+/// The rules about faults. The instance `iN` has the draw N, and its later processes have other leases.
 struct RolloutFaultTests {
   private static let pause: Int = 4 * Fleet.leaseSeconds
 
@@ -89,10 +89,50 @@ struct RolloutFaultTests {
     kind: ProcessFault.Kind, count: Int, passes: Bool
   ) async throws {
     try await fleet.run(seconds: 1)
-    for _ in 0..<count { try log(kind, of: 5) }
+    for instance in 5..<5 + count { try log(kind, of: instance) }
     for _ in 0..<3 { try await restart(1, after: .crash) }
     try await fleet.run(seconds: Self.pause + 31)
     #expect(try phase == (passes ? .passed : .failed))
+  }
+
+  @Test mutating func aCanaryThatFailsAloneOnTheLiveKeysTooIsLeftOut() async throws {
+    try await fleet.run(seconds: 10)
+    for _ in 0..<3 { try await restart(1, after: .crash) }
+    for _ in 0..<2 { try log(.crash, of: 1) }
+    try await fleet.run(seconds: Self.pause + 31)
+    #expect(try phase == .passed && fleet.canaries == [2])
+  }
+
+  @Test mutating func thePauseLastsAsLongAsTheOutage() async throws {
+    try await fleet.run(seconds: 10)
+    for _ in 0..<3 { try await restart(1, after: .crash) }
+    for instance in 1...10 {
+      try log(.crash, of: instance)
+      try await fleet.run(seconds: Fleet.leaseSeconds)
+      #expect(try fleet.canaries.isEmpty)
+    }
+    try await fleet.run(seconds: 45)
+    #expect(try phase == .passed)
+  }
+
+  /// Running programs are healthy, but none can start. `exec` restarts its program for the candidate.
+  @Test mutating func aCanaryThatCannotStartOnAnyKeysKeepsItsPlace() async throws {
+    fleet = try Fleet(steps: [Fleet.step(1, bake: 30)], count: 0)
+    var running: [ModelInstance] = (1...6).map {
+      ModelInstance(
+        name: "i\($0)", prefix: Fleet.api, draw: Draw($0), lease: Int64($0), isJob: false, at: 0)
+    }
+    for index in running.indices { try running[index].advance(isReady: true, in: fleet, at: 0) }
+    for _ in 0..<Self.pause {
+      try await fleet.run(seconds: 1)
+      let selection: Selection? = try fleet.read(CandidateKeys.prefix + Fleet.api)
+      for index in running.indices.reversed()
+      where selection?.selects(running[index].profile) == true {
+        for _ in 0..<2 { try running[index].advance(isReady: false, in: fleet, at: fleet.now) }
+        try running.remove(at: index).end(with: .crash, in: fleet, at: fleet.now)
+      }
+    }
+    #expect(running.count == 4)
   }
 
   @Test mutating func theTriesEndAfterTheTimeout() async throws {
@@ -100,9 +140,9 @@ struct RolloutFaultTests {
     for _ in 0..<2 {
       try await fleet.run(seconds: 1)
       #expect(try phase == .baking)
-      for _ in 0..<3 {
+      for instance in 5...7 {
         try await restart(1, after: .crash)
-        try log(.crash, of: 5)
+        try log(.crash, of: instance)
       }
       try await fleet.run(seconds: Self.pause)
     }

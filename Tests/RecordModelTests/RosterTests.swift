@@ -1,3 +1,4 @@
+import Foundation
 import Testing
 
 @testable import RecordModel
@@ -83,6 +84,39 @@ struct RosterTests {
     end(2, with: .silence)
     report(Self.record("host:4"), as: 4)
     #expect(try roster().silent.map(\.name) == ["host:2"])
+  }
+
+  @Test(arguments: [false, true])
+  mutating func aKilledProcessIsMissedOnlyIfItOwesAnAcknowledgement(owes: Bool) throws {
+    for id: Int64 in 1...2 {
+      var record: ConsumerRecord = Self.record("host:\(id)")
+      record.process = ProcessIdentity(id: id, isWorker: true)
+      report(record, as: id)
+    }
+    _ = try roster()
+    if owes { table.noteDelivery(to: .init(user: "", id: 2)) }
+    end(2, with: .silence)
+    #expect(try roster().silent.map(\.name) == (owes ? ["host:2"] : []))
+    // With its last process, the instance itself falls silent.
+    end(1, with: .silence)
+    #expect(try roster().silent.contains { $0.name == "host:1" })
+  }
+
+  @Test mutating func aCrashOnACandidateCountsUntilAnInstanceStopsCleanly() throws {
+    var canary: ConsumerRecord = Self.record("a")
+    report(canary, as: 1)
+    report(Self.record("b"), as: 2)
+    _ = try roster()
+    let commit: String = String(repeating: "a", count: 40)
+    canary.candidate = try JSONDecoder().decode(
+      CandidateReport.self,
+      from: Data(
+        #"{"source":"s","attempt":1,"commit":"\#(commit)","verdict":"accepted"}"#.utf8))
+    report(canary, as: 1)
+    end(1, with: .crash)
+    #expect(try roster().failures.map(\.isOnCandidate) == [true])
+    end(2, with: .exit)
+    #expect(try roster().failures.isEmpty)
   }
 
   @Test mutating func aStoppingInstanceHasLeftEvenIfItIsKilled() throws {

@@ -140,7 +140,8 @@ import Testing
       let revision: Int64 = try await instance.put(["/app/old": "2"])
       try await instance.record { $0.accepted?.revision == revision }
       try await instance.withdraw()
-      #expect(instance.versions == ["live", "bad", "good", "good", "live"])
+      // A rejected candidate is offered once more.
+      #expect(instance.versions == ["live", "bad", "bad", "good", "good", "live"])
       #expect(try !instance.isCached("good"))
     }
   }

@@ -45,6 +45,14 @@ struct ReloadStateTests {
     #expect(state.recovery == (fallback ? .fallBack(to: good) : .exit))
   }
 
+  @Test(arguments: [false, true]) func onlyAFailedStartIsRepeatedAsAStart(wasServing: Bool) {
+    var state: ReloadState = wasServing ? serving(fresh()) : fresh()
+    #expect(state.note(.exited(status: 3), ofCandidate: bad) == crash)
+    #expect(state.note(.ready, of: good) == .accept)
+    #expect(state.needsRestart(withCandidate: bad) == !wasServing)
+    #expect(!state.needsRestart(withCandidate: good))
+  }
+
   @Test func aRevertAfterAFallbackNeedsNoRestart() {
     var state: ReloadState = serving(fresh(fallback: true))
     _ = state.note(.exited(status: 3), of: bad)

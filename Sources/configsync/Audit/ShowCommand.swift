@@ -51,9 +51,8 @@ struct ShowCommand: AsyncParsableCommand {
     }
     try form.show(shown) {
       if let event = shown.event, shown.change.decision == nil {
-        let (commit, by) = (
-          event.commit.map { " " + $0.prefix(9) } ?? "", event.by ?? "the reconciler"
-        )
+        let commit: String = event.commit.map { " " + $0.prefix(9) } ?? ""
+        let by: String = event.by ?? "the reconciler"
         print(
           printableLine(
             "revision \(event.revision)  \(event.event)\(commit) of source \(event.source), by \(by): \(event.message)"
@@ -63,10 +62,8 @@ struct ShowCommand: AsyncParsableCommand {
         if !shown.change.summary.isEmpty { print("    \(shown.change.summary)") }
         for line in shown.change.bodyLines + shown.change.includedLines() { print(line) }
         if let rollout = shown.change.rollout, shown.decisions.last?.summary != rollout.summary {
-          print("    \(printableLine(rollout.summary))")
-          for line in UntestedParts(of: rollout).missingTests {
-            print("    \(printableLine(line))")
-          }
+          let lines: [String] = [rollout.summary] + UntestedParts(of: rollout).missingTests
+          for line in lines { print("    \(printableLine(line))") }
         }
       }
       for event in shown.decisions { print(printableLine("    \(event.time)  \(event.summary)")) }
@@ -75,9 +72,8 @@ struct ShowCommand: AsyncParsableCommand {
           printableLine(
             "  \(finding.file):\(finding.line):\(finding.column): \(finding.message) [\(finding.code)]"
           ))
-        if let hint: String = finding.hint {
-          print("    hint: " + printableLine(ClusterOptions.addressing(hint)))
-        }
+        guard let hint: String = finding.hint else { continue }
+        print("    hint: " + printableLine(ClusterOptions.addressing(hint)))
       }
       // Keys name their origin only if the revision has several.
       let isMixed: Bool = shown.keys.contains {

@@ -79,6 +79,8 @@ package struct FaultRecord: Hashable, Sendable, Codable {
   /// The end of the current pause, in which the canaries run the live keys, and the start of the first one.
   package var pausedUntil: Int64?
   package var firstPause: Int64?
+  /// True once the live keys have explained a pause.
+  package var hasRetried: Bool?
   /// The programs of which a process has started on the candidate since the last setback.
   package var started: [ProgramTag?]?
 

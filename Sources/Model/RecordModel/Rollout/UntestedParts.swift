@@ -15,7 +15,10 @@ package struct UntestedParts: Hashable, Sendable {
     untriedPrograms = (record.untriedPrograms ?? []).filter {
       isIncluded($0.folder) && !idle.contains($0.folder)
     }
-    unstarted = (record.unstarted ?? []).filter { isIncluded($0.folder) }
+    // After a setback, processes may be starting on the candidate and failing.
+    let isFailing: Bool =
+      record.phase != .passed && record.prefixes.contains { $0.faults?.lastSetback != nil }
+    unstarted = isFailing ? [] : (record.unstarted ?? []).filter { isIncluded($0.folder) }
     unchecked = record.commits.flatMap(\.folders).sorted().filter {
       isIncluded($0) && record.settings.checks(for: $0).isEmpty
     }

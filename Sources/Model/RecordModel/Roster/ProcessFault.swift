@@ -31,6 +31,8 @@ package struct ProcessFault: Hashable, Sendable, Codable {
   /// The rollout attempt and the commit of the candidate; nil on the live keys.
   package let attempt: Int64?
   package let commit: CommitID?
+  /// For a fault on the live keys: the attempt whose candidate the process had rejected just before.
+  package let failedAttempt: Int64?
   /// Seconds since 1970 on the clock of the entry's writer.
   package var time: Int64 = 0
   /// For `silence`: true if the process had acknowledged the last version that it got.
@@ -61,6 +63,7 @@ package struct ProcessFault: Hashable, Sendable, Codable {
     let candidate: CandidateReport? = hasReturned && !isRejection ? nil : record.candidate
     attempt = candidate?.attempt
     commit = candidate?.commit
+    failedAttempt = hasReturned && kind == .crash ? record.candidate?.attempt : nil
   }
 
   /// Reads an entry; nil for any other key. A service may write under its own prefix, so an entry for another one

@@ -50,6 +50,11 @@ extension Roster {
       instance.state == .rejected && instance.commit != nil
       && blamesCandidate(instance)
     guard instance.state == .failed || isOnCandidate else { return nil }
+    // A rollout may pass after a crash. If an instance has left since, that crash has not emptied the prefix.
+    let hasLeftSince: Bool = entries.contains {
+      $0.instance.state == .left && $0.item.modRevision > entry.item.modRevision
+    }
+    if isOnCandidate, hasLeftSince { return nil }
     let completion: Int64 = last(.completed, of: instance.program)?.item.modRevision ?? 0
     guard completion < entry.item.modRevision else { return nil }
     // New keys start a new count.

@@ -112,8 +112,10 @@ package struct RolloutStatus: Hashable, Sendable, Encodable {
         detail: reason.map { oneLine($0) },
         fix: isUnattended
           ? "start 'configsync run', or run 'configsync apply' again"
-          : "see 'configsync rollout status --source \(source)', then restore the missing "
-            + "signal, or run 'configsync rollout abort' or 'configsync rollout promote --skip'")
+          : record.prefixes.contains { $0.faults?.pausedUntil != nil }
+            ? "read the canaries' logs. The rollout starts again or fails automatically"
+            : "see 'configsync rollout status --source \(source)', then restore the missing "
+              + "signal, or run 'configsync rollout abort' or 'configsync rollout promote --skip'")
     }
     return HealthProblem(
       cause: .rolloutFailed, source: source,
@@ -144,7 +146,7 @@ extension RolloutRecord.Failure {
   package var label: String {
     switch signal {
     case .rejected: "rejected by a canary"
-    case .crashed: "a canary crashed"
+    case .crashed: "canaries kept failing"
     case .check: "a check failed"
     case .inconclusive: "inconclusive"
     case .aborted:

@@ -76,14 +76,11 @@ extension CanaryCensus {
     var isAdded: Bool = false
     /// True if the monitor has seen the instance accept the live keys.
     var wasHealthy: Bool = false
-    /// The number of processes that serve on their own. See `Namesakes`.
-    var serverCount: Int
 
     /// - Precondition: there is at least one process.
     init(_ processes: [Process]) {
       id = processes[0].instanceID
       self.processes = processes
-      serverCount = max(1, processes.count { !$0.isWorker })
       var folders: Set<String> = processes[0].folders
       var service: Service = processes[0].service
       for process in processes.dropFirst() {

@@ -34,7 +34,7 @@ extension CanaryCensus {
       // The draws of a few instances say nothing about the share that a threshold selects among the others.
       let choice = CanaryChoice(
         for: step, among: group.terseRelay == nil ? matching : [], after: previous,
-        without: verdict.leftOut)
+        without: verdict.leftOut, namesakes: verdict.namesakes)
       var entry: Selection.Entry = group.terseRelay == nil ? choice.entry : previous ?? choice.entry
       if group.isVacant { entry = Selection.Entry(labels: step.labels, threshold: .max) }
       // A canary that is down keeps its place, or a bad commit would go from one instance to the next.

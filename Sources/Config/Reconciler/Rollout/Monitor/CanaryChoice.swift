@@ -13,7 +13,8 @@ struct CanaryChoice {
   ///   - leftOut: the instances that kept failing before the rollout.
   init(
     for step: RolloutSettings.Step, among matching: [CanaryCensus.Instance],
-    after previous: Selection.Entry?, without leftOut: Set<Draw> = []
+    after previous: Selection.Entry?, without leftOut: Set<Draw> = [],
+    namesakes: Namesakes = Namesakes()
   ) {
     entry = Selection.Entry(labels: step.labels, threshold: previous?.threshold ?? Draw(0))
     // An instance that fails only after its selection is not replaced: the candidate may be the cause.
@@ -38,11 +39,11 @@ struct CanaryChoice {
     }
     entry.excluded = Self.list(excluded.filter { $0 <= entry.threshold })
     let selected: [CanaryCensus.Instance] = matching.filter { $0.isSelected(by: entry) }
-    let all: Int = matching.map(\.serverCount).reduce(0, +)
+    let all: Int = matching.map(namesakes.serverCount).reduce(0, +)
     guard
-      selected.map(\.serverCount).reduce(0, +)
+      selected.map(namesakes.serverCount).reduce(0, +)
         > 2 * CanaryCensus.share(step.percent, of: all, rounded: .up),
-      let name: String = selected.filter({ $0.serverCount > 2 }).map(\.name).min()
+      let name: String = selected.filter({ namesakes.serverCount(of: $0) > 2 }).map(\.name).min()
     else {
       represent(matching.services, among: draws, after: previous)
       return

@@ -29,7 +29,7 @@ struct FaultDetector {
 
   /// The number of faults that the store showed at the last observation, by this or an earlier reconciler.
   private(set) var count: Int
-  /// Those faults; nil before the first observation.
+  /// The reports of those faults; nil before the first observation.
   private var known: Set<Report>?
   private(set) var previous: [CanaryCensus.Instance] = []
   /// The times at which running processes have recently reloaded the candidate.
@@ -82,7 +82,11 @@ struct FaultDetector {
     faults += logged.filter { $0.kind == .unhealthy || $0.kind == .rejection }.map {
       CanaryFault(kind: $0.kind, process: $0.id, name: $0.name, program: $0.program)
     }
-    // A process that also rejects the live keys says nothing about the candidate.
+    // A canary that can't start again on any keys was running well until the rollout restarted it.
+    faults += group.log.filter {
+      $0.failedAttempt == attempt && group.roster?.runs.hasWorked($0.program) == true
+    }.map { CanaryFault(kind: .crash, process: $0.id, name: $0.name, program: $0.program) }
+    // A running process that also rejects the live keys says nothing about the candidate.
     for process in group.instances.lazy.flatMap(\.processes)
     where process.report?.isRetry == true
       && (process.isHealthy && (process.report?.reason != nil || process.hasAccepted)

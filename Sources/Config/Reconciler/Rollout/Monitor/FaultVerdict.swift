@@ -13,7 +13,7 @@ struct FaultVerdict {
 
   private(set) var down: DownCanaries
   var exits = CleanExits()
-  var namesakes = Namesakes()
+  private(set) var namesakes = Namesakes()
   /// The canaries' longest record TTL, as last seen.
   private(set) var ttl: Int64 = MonitorLimits.defaultLeaseSeconds
   private var saved: FaultRecord
@@ -57,6 +57,7 @@ struct FaultVerdict {
     ttl = (before + group.instances).filter(\.isOffered).map { Int64($0.leaseSeconds) }.max() ?? ttl
     let faults: [CanaryFault] = detector.observe(group, attempt: rollout.attempt, ttl: ttl, at: now)
     down.observe(group, ttl: ttl, at: now)
+    namesakes.observe(group, at: now)
     live.observe(group, after: before, at: now)
     // The canaries' faults during a pause are those that have caused it, noticed late.
     if let end: Int64 = saved.pausedUntil {
@@ -92,6 +93,7 @@ struct FaultVerdict {
     forgetSetbacks()
     saved.comparedSince = nil
     saved.firstPause = nil
+    saved.hasRetried = nil
   }
 
   /// Returns the number of canaries that `maxFailed` allows to fail.
@@ -133,7 +135,7 @@ struct FaultVerdict {
     }
   }
 
-  /// One cause may end all processes that have the candidate, but the store shows their ends at different times.
+  /// A single cause may end all processes that have the candidate, but the store shows their ends at different times.
   private func followsSetback(_ fault: CanaryFault, at now: Int64) -> Bool {
     guard let lastSetback else { return false }
     return now - lastSetback.time <= ttl && lastSetback.processes.contains(fault.process)
@@ -193,26 +195,38 @@ struct FaultVerdict {
     return (rate?.perHour ?? 0) * Double(seconds) / 3_600
   }
 
-  /// Starts another try if the live keys have had the same trouble, and otherwise returns the failure.
+  /// Returns the failure unless the live keys have had the same trouble. Once that is over, it starts another try.
   private mutating func endPause(
     of group: CanaryCensus.Group, in rollout: RolloutRecord, at now: Int64
   ) -> RolloutFault? {
     if let commit: CommitID = group.commit, let last: FaultRecord.Setback = saved.lastSetback {
-      let since: Int64 = max(
+      let start: Int64 = max(
         saved.comparedSince ?? now, secondsSince1970(ofTimestamp: rollout.startedAt) ?? .min)
-      let instances: Int = group.instances.count { $0.service.program == last.program }
-      let expected: Double = usual(
-        FaultCategory(program: last.program, kind: last.liveKind),
-        in: (now - since) * Int64(instances))
-      guard
-        live.count(like: last, in: group, since: since, without: leftOut)
-          >= Int(expected.rounded()) + MonitorLimits.sharedFaults
-      else { return RolloutFault(after: last, in: group.prefix, of: commit) }
+      let shared: (excess: Int, draws: Set<Draw?>) = liveFaults(
+        like: last, in: group, from: start, to: now)
+      // A pause that was extended has no setbacks left to explain.
+      guard saved.setbacks == 0 || shared.excess >= MonitorLimits.sharedFaults else {
+        return RolloutFault(after: last, in: group.prefix, of: commit)
+      }
       guard now - (saved.firstPause ?? now) < Int64(rollout.settings.timeoutSeconds) else {
         return RolloutFault(
           .inconclusive, of: commit,
           "inconclusive after \(rollout.settings.timeoutSeconds)s: instances of \(group.prefix) "
             + "keep failing both on the candidate and on the live keys")
+      }
+      let isFirst: Bool = saved.hasRetried != true
+      saved.setbacks = 0
+      saved.hasRetried = true
+      // A sick host would fail each try. If the next canary fails too, selecting a third would only spread the trouble.
+      if isFirst, shared.draws.count == 1, let sick: Draw = shared.draws.first ?? nil,
+        group.instances.contains(where: {
+          $0.service.program == last.program && $0.profile?.draw != sick
+        })
+      {
+        saved.leftOut = leftOut.union([sick]).sorted()
+      } else if liveFaults(like: last, in: group, from: now - 2 * ttl, to: now).excess > 0 {
+        saved.pausedUntil = now + ttl
+        return nil
       }
     }
     forgetSetbacks()
@@ -220,5 +234,18 @@ struct FaultVerdict {
     saved.comparedSince = now
     recent = []
     return nil
+  }
+
+  /// Returns how many more faults like a setback the live keys have had than usual, and the draws of their instances.
+  private func liveFaults(
+    like setback: FaultRecord.Setback, in group: CanaryCensus.Group, from start: Int64,
+    to end: Int64
+  ) -> (excess: Int, draws: Set<Draw?>) {
+    let draws: [Draw?] = live.faults(like: setback, in: group, since: start, without: leftOut)
+    let instances: Int = group.instances.count { $0.service.program == setback.program }
+    let expected: Double = usual(
+      FaultCategory(program: setback.program, kind: setback.liveKind),
+      in: (end - start) * Int64(instances))
+    return (draws.count - Int(expected.rounded()), Set(draws))
   }
 }

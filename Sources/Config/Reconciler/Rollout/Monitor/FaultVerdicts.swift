@@ -19,6 +19,11 @@ struct FaultVerdicts {
     set { verdicts[group.prefix] = newValue }
   }
 
+  /// The IDs of the canaries that are down.
+  var downInstances: [Int64] {
+    verdicts.values.flatMap(\.down.casualties).map { Int64(bitPattern: $0.id.value) }
+  }
+
   /// Notes an observation, selects the canaries of its census, and returns the failures of the rollout.
   ///
   /// - Parameter now: seconds since 1970.
@@ -28,10 +33,6 @@ struct FaultVerdicts {
     // The instances that a relay has not named would seem to have exited.
     let failures: [RolloutFault] = census.groups.filter { $0.terseRelay == nil }.compactMap {
       self[$0].observe($0, of: census.rollout, evidence: &evidence, at: now)
-    }
-    for index in census.groups.indices {
-      let group: CanaryCensus.Group = census.groups[index]
-      self[group].namesakes.count(in: &census.groups[index], at: now)
     }
     census.select(under: self)
     for group in census.groups where group.terseRelay == nil {
@@ -50,8 +51,9 @@ struct FaultVerdicts {
     let pauses: [RolloutDoubt] = census.groups.filter { self[$0].isPaused }.map { group in
       RolloutDoubt(
         reason: (self[group].setback.map { $0.text(in: group.prefix) + "; " } ?? "")
-          + "the canaries are back on the live keys for \(MonitorLimits.pauseLeases * self[group].ttl)s, "
-          + "to see whether that stops", commit: group.commit, mayDefer: false)
+          + "the canaries are back on the live keys for at least "
+          + "\(MonitorLimits.pauseLeases * self[group].ttl)s, to see whether that stops",
+        commit: group.commit, mayDefer: false)
     }
     guard pauses.isEmpty else { return pauses }
     return doubts.map { doubt in

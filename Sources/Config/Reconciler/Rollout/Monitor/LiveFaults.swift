@@ -35,20 +35,20 @@ struct LiveFaults {
       .union(processes.filter(\.hasAccepted).map(\.id))
   }
 
-  /// Returns the number of faults like a setback since a time, without those of the instances that are left out.
-  func count(
+  /// Returns the instance's draw for each fault like a setback since a time, unless that instance is left out.
+  func faults(
     like setback: FaultRecord.Setback, in group: CanaryCensus.Group, since: Int64,
     without leftOut: Set<Draw>
-  ) -> Int {
+  ) -> [Draw?] {
     func counts(_ program: ProgramTag?, _ draw: Draw?, _ time: Int64) -> Bool {
       program == setback.program && time >= since && draw.map(leftOut.contains) != true
     }
-    let logged: Int = group.log.count {
+    let logged: [Draw?] = group.log.filter {
       $0.attempt == nil && $0.kind == setback.liveKind && !exposed.contains($0.id)
         && counts($0.program, $0.draw, $0.time)
-    }
+    }.map(\.draw)
     guard setback.kind == .stop || setback.kind == .silence else { return logged }
-    return logged + unlogged.count { counts($0.program, $0.draw, $0.time) }
+    return logged + unlogged.filter { counts($0.program, $0.draw, $0.time) }.map(\.draw)
   }
 }
 

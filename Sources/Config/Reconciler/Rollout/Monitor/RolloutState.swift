@@ -88,8 +88,8 @@ struct RolloutState: Sendable {
     else { return Step(transaction: seen.rollout.withdrawing()) }
     let now: Int64 = secondsSince1970(ofTimestamp: seen.time) ?? 0
     var census = CanaryCensus(of: stored, in: seen, by: evidence, onceHealthy: onceHealthy)
-    onceHealthy = census.healthySoFar
     let repeated: [RolloutFault] = faults.observe(&census, evidence: &evidence, at: now)
+    onceHealthy = census.healthySoFar.union(faults.downInstances)
     checks.requests = census.requests(of: checks.checks)
     rollCall = seen.candidate.rollCall
     var next: RolloutRecord = stored
