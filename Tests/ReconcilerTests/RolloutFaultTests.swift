@@ -32,7 +32,11 @@ struct RolloutFaultTests {
   /// Ends an instance's process, starts another, and lets a second pass.
   private mutating func restart(_ instance: Int64, after kind: ProcessFault.Kind) async throws {
     let lease: Int64 = leases[instance] ?? instance
-    if kind == .crash { try fleet.crash(lease) } else { fleet.exit(lease) }
+    switch kind {
+    case .crash: try fleet.crash(lease)
+    case .silence: fleet.lose(lease)
+    default: fleet.exit(lease)
+    }
     lastLease += 1
     leases[instance] = lastLease
     try fleet.start(lastLease) { record in
@@ -93,6 +97,20 @@ struct RolloutFaultTests {
     for _ in 0..<3 { try await restart(1, after: .crash) }
     try await fleet.run(seconds: Self.pause + 31)
     #expect(try phase == (passes ? .passed : .failed))
+  }
+
+  @Test(arguments: [true, false])
+  mutating func recycledWorkersDoNotExplainKills(isWorker: Bool) async throws {
+    try await fleet.run(seconds: 10)
+    for _ in 0..<3 { try await restart(1, after: .silence) }
+    #expect(try phase == .stalled && fleet.canaries.isEmpty)
+    for lease: Int64 in 3_001...3_003 {
+      try fleet.start(lease) { $0.process = ProcessIdentity(id: lease, isWorker: isWorker) }
+      try await fleet.run(seconds: 1)
+      fleet.exit(lease)
+    }
+    try await fleet.run(seconds: Self.pause + 31)
+    #expect(try phase == (isWorker ? .failed : .passed))
   }
 
   @Test mutating func aCanaryThatFailsAloneOnTheLiveKeysTooIsLeftOut() async throws {

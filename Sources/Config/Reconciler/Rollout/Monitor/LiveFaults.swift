@@ -21,8 +21,10 @@ struct LiveFaults {
     let logged = Set(group.log.map(\.id))
     let processes = group.instances.lazy.flatMap(\.processes)
     let running = Set(processes.map(\.id))
-    for instance in previous where !instance.isOffered {
-      let ended: [Int64] = instance.ended(beside: running).map(\.id)
+    // Finished jobs and recycled workers are missing from the log because they are no faults.
+    for instance in previous
+    where !instance.isOffered && group.finishers[instance.service.program] == nil {
+      let ended: [Int64] = instance.ended(beside: running).filter { !$0.isWorker }.map(\.id)
       guard !ended.isEmpty, exposed.isDisjoint(with: ended) else { continue }
       unlogged.append(
         Exit(
