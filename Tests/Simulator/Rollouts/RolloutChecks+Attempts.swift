@@ -3,7 +3,7 @@ import RecordModel
 
 /// The true course of one attempt of a rollout, as the revisions of the store show it.
 struct AttemptHistory {
-  /// The instances of one prefix that have had a record since before the attempt began.
+  /// The instances of one prefix that have had one healthy record since before the attempt began.
   var steady: Set<String> = []
   /// The instances that this step selects, and those that earlier steps selected.
   var selected: Set<String> = []
@@ -62,7 +62,11 @@ extension RolloutChecks {
     }
     guard let record, record.phase != .failed else { return }
     let consumers: [ConsumerRecord] = consumers
-    let present: Set<String> = Set(consumers.map(\.instance))
+    // An instance may be replaced if it rejects the live keys, or has two records after a crash and a restart.
+    let present = Set(
+      Dictionary(grouping: consumers, by: \.instance).filter {
+        $0.value.count == 1 && $0.value[0].rejected == nil
+      }.keys)
     if record.attempt != previous?.attempt {
       attempt = AttemptHistory(steady: present.filter(hasOnePrefix), countedUntil: stage.now)
       stage.count(record.commits.count > 1 ? "batches" : "starts")
@@ -122,8 +126,8 @@ extension RolloutChecks {
     attempt.countedUntil = stage.now
   }
 
-  /// Returns true if a later commit returns a key of the candidate to its live value.
-  private func isTakenBack(_ rollout: RolloutRecord) -> Bool {
+  /// Returns true if a later commit changes a key of the candidate again, which reverts or replaces it.
+  private func isSuperseded(_ rollout: RolloutRecord) -> Bool {
     guard let head,
       let staged: RolloutBranch.Commit = rollout.commits.last.flatMap({
         stage.branch.commit($0.commit)
@@ -133,7 +137,7 @@ extension RolloutChecks {
       head.keys[$0] != staged.keys[$0]
     }
     return stage.branch.commits.dropFirst(staged.number + 1).contains { later in
-      changed.contains { later.keys[$0] == head.keys[$0] }
+      changed.contains { later.keys[$0] != staged.keys[$0] }
     }
   }
 
@@ -146,7 +150,7 @@ extension RolloutChecks {
       let isRejected: Bool = previous.commits.contains {
         previous.skip != nil && ledger.item(rejections + $0.commit.text) != nil
       }
-      if !attempt.isDisturbed, !isRejected, !isTakenBack(previous) {
+      if !attempt.isDisturbed, !isRejected, !isSuperseded(previous) {
         fail(8, "a rollout is withdrawn without a cause")
       }
       return

@@ -185,9 +185,14 @@ final class RolloutWorkload: @unchecked Sendable {
     guard random.happens(permille: 200), !stage.instances.contains(where: \.isBroken) else {
       return
     }
-    // A step whose labels no instance has stalls every rollout.
+    // A step whose labels no instance of a service has stalls every rollout of that service.
     let areLabelsKnown: Bool = stage.settings.steps.allSatisfy { step in
-      stage.instances.contains { $0.profile.has(labels: step.labels) }
+      let labeled = stage.instances.filter { $0.profile.has(labels: step.labels) }.map(\.prefixes)
+      return !labeled.isEmpty
+        && stage.instances.allSatisfy { instance in
+          !instance.prefixes.contains { $0.hasPrefix(step.under ?? "/") }
+            || labeled.contains(instance.prefixes)
+        }
     }
     guard areLabelsKnown || stage.settings.withoutConsumers == .pass else { return }
     // A fault that began earlier may still fail such a commit.
