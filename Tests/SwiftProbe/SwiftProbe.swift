@@ -41,6 +41,9 @@ import Identity
     settings.tls.keyFile = environment["CONFIGSYNC_KEY", default: ""]
     settings.credentials = environment["CONFIGSYNC_TOKEN_FILE"].map { .init(tokenFile: $0) }
     settings.instance = environment["CONFIGSYNC_INSTANCE"] ?? settings.instance
+    if let seconds = environment["RECORD_TTL"].flatMap({ Int($0) }) {
+      settings.recordLifetime = .seconds(seconds)
+    }
     settings.cache = environment["COPY"].map { .init(file: $0) }
     return settings
   }

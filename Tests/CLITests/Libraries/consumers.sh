@@ -39,6 +39,7 @@ become_consumer() { # ROLE CONSUMER
     *) become_service "$2" "$prefix" ;;
   esac
   [ -z "${CONFIGSYNC_NO_RECORD:-}" ] || command+=(--no-record)
+  [ -z "${RECORD_TTL:-}" ] || command+=(--record-ttl "${RECORD_TTL}s")
   if [ -n "${CONFIGSYNC_ONCE:-}" ]; then
     # With a fallback, a job would never try a candidate. A bake lasts as long as its canaries' records.
     [ "$2" != exec ] || command=(--record-ttl 10s)

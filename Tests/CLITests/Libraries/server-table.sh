@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # tier: slow
 # needs: namespaces node python:workers redis-server
-# One table holds for every real server. A good commit passes while workers are recycled and the canary restarts. A value
-# fails if workers crash, are killed, or reach the server's own limit. SERVERS selects some of them.
+# One table holds for every real server. A good commit passes while workers are recycled, the canary restarts and a bad
+# request crashes a worker. A value fails if workers crash, are killed, reach the server's own limit, or can't start.
+# SERVERS selects some of them.
 [ -n "${IS_ISOLATED-}" ] || IS_ISOLATED=1 exec unshare -rn bash "$0" "$@"
 ip link set lo up
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
@@ -10,7 +11,7 @@ ip link set lo up
 
 sources=$project/Tests/CLITests/Libraries python=$(python_of workers)
 export PYTHONPATH=$project/Clients/python/src:$sources PYTHONPYCACHEPREFIX=$work/bytecode C_FORCE_ROOT=1
-export CONFIGSYNC_RELAYS=http://127.0.0.1:${ports[3]} WORK_LOG=$work/work
+export CONFIGSYNC_RELAYS=http://127.0.0.1:${ports[3]} WORK_LOG=$work/work POISON=$work/poison
 declare -A limits=([gunicorn]=timeout [preload]=timeout [uwsgi]=memory [celery]=memory)
 
 # If uvicorn checks a worker just as that exits, it replaces none until the check times out.
@@ -61,22 +62,44 @@ set_up() {
   eventually is_listed "$(instance_name "$server-2")"
 }
 
-good_commit() {
-  offer "$server-2" none
-  eventually has_had_workers "$server-2" 3
+restart() {
   kill -TERM "${pids[server-1]}"
   wait "${pids[server-1]}" || true
   : >"$WORK_LOG"
   start 1
+}
+
+# Restarts the canary's server if it has exited, as a supervisor would.
+has_failed() {
+  if ! kill -0 "${pids[server-1]}" 2>/dev/null; then
+    kill -KILL -- "-${pids[server-1]}" 2>/dev/null || true
+    start 1
+  fi
+  record_is .failure.commit "$head"
+}
+
+good_commit() {
+  offer "$server-2" none
+  eventually has_had_workers "$server-2" 3
+  restart
   eventually has_had_workers "$server-2" 4
   eventually phase_is approval
+  touch "$POISON"
+  eventually record_is '.prefixes[0].faults.reported > 0' true
+  eventually phase_is approval
   eventually record_is '.prefixes[0].instances' 2
-  says 0 '' configsync rollout promote "$head" --reason Test
+  # If all workers are recycled at once, the bake restarts.
+  eventually configsync rollout promote "$head" --reason Test
   goes_live
 }
 
 harmful_commit() { # EFFECT
   offer "$server-$1" "$1"
+  if [ "$1" = startup ]; then
+    eventually record_is '"\(.commits[0].commit) \(.prefixes[0].selected)"' "$head 1"
+    restart
+    eventually has_failed
+  fi
   says 1 canar configsync wait --revision "$head" --timeout "${PATIENCE:-240}"
   has "${PREFIX}effect" none
   revert "$head"
@@ -92,7 +115,7 @@ for server in $servers; do offer "$server-1" none; done
 start_store
 start_daemon
 goes_live
-background relay "$program" relay --prefix /production/ --record-ttl 15s \
+background relay "$program" relay --prefix /production/ --record-ttl 10s \
   --listen-client-urls "http://127.0.0.1:${ports[2]}" --listen-http "$CONFIGSYNC_RELAYS"
 eventually "${redis%/*}/redis-cli" -p "${ports[4]}" ping
 
@@ -101,7 +124,7 @@ for server in $servers; do
   good_commit
   echo "$SECONDS s: $server passes a good commit"
   use_steps '{percent: 50, bake: 1m}'
-  for effect in crash kill ${limits[$server]:-}; do
+  for effect in crash kill ${limits[$server]:-} startup; do
     harmful_commit "$effect"
     echo "$SECONDS s: $server fails the effect '$effect'"
   done

@@ -9,7 +9,7 @@
 #   exit     does the same, but Java's library can't see the error
 # COPY is the saved copy, TIMEOUT the seconds for the start, and READS prints the nanoseconds of a read. With CHILDREN,
 # Python and Node have a child that follows too, and can't sign off. With CONFIGSYNC_ONCE, it exits after a second.
-# OTHER_PREFIX is followed first, without any output.
+# OTHER_PREFIX is followed first, without any output. RECORD_TTL is Swift's, in seconds; the others have their relay's.
 # The file STATUS gets `REVISION COMMIT CONTACT IS-CANARY REJECTION`, where a time is in seconds since 1970, a rejection
 # is `REVISION TIME REASON`, and `-` is none. With `fake` instead of a prefix, it publishes to its test double.
 # shellcheck disable=SC2154,SC2034 # scenario.sh sets the variables, and the scenarios use the others.

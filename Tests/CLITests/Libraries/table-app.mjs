@@ -1,11 +1,12 @@
 // The service of table_app.py for Node's cluster. A worker is replaced after three requests.
 import cluster from 'node:cluster';
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, existsSync, unlinkSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { setTimeout } from 'node:timers/promises';
 import { follow } from '../../../Clients/node/src/index.js';
 
 const settings = await follow(process.env.PREFIX, (keys) => keys, { timeout: 600_000 });
+if (settings.current.effect === 'startup') throw new Error('startup');
 
 function supervise() {
   let isStopping = false;
@@ -24,6 +25,10 @@ function serve() {
     await setTimeout(500);
     const { version, effect } = settings.current;
     appendFileSync(process.env.WORK_LOG, `${version} ${process.pid}\n`);
+    if (existsSync(process.env.POISON)) {
+      unlinkSync(process.env.POISON);
+      throw new Error('a bad request');
+    }
     if (effect === 'crash') throw new Error('crash');
     if (effect === 'kill') process.kill(process.pid, 'SIGKILL');
     response.end();

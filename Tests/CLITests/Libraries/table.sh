@@ -196,14 +196,17 @@ goes_live
 quit swift
 unset 'languages[-1]'
 
-# A rejection or a crash fails a rollout, and a candidate is never saved.
+# A rejected retry fails a rollout, a crash is a setback, and a candidate is never saved.
 eventually is_listed 4
-fails_rollout() { # LANGUAGE VERSION SIGNAL
-  propose "$2" "production/$1"
-  eventually record_is '"\(.failure.commit) \(.failure.signal)"' "$head $3"
+fails_rollout() { # LANGUAGE
+  propose reject "production/$1"
+  eventually record_is '"\(.failure.commit) \(.failure.signal)"' "$head rejected"
   has_saved "$1" v6
   revert "$head"
   goes_live
 }
-each fails_rollout reject rejected
-each fails_rollout exit crashed
+each fails_rollout
+each version_for exit
+commit_as 'Release exit'
+eventually record_is '[.prefixes[].faults.lastSetback.kind] | join(" ")' 'crash crash crash crash'
+each has_saved v6

@@ -5,6 +5,7 @@ import signal
 import sys
 import time
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -14,6 +15,8 @@ Message = dict[str, Any]
 
 settings = configsync.follow(os.environ["PREFIX"], dict, timeout=None)
 hoard: list[bytes] = []
+if settings.current["effect"] == "startup":
+    os._exit(1)
 
 
 def work() -> None:
@@ -24,6 +27,9 @@ def work() -> None:
     keys = settings.current
     with Path(os.environ["WORK_LOG"]).open("a") as log:
         print(keys["version"], os.getpid(), file=log)
+    with suppress(FileNotFoundError):
+        Path(os.environ["POISON"]).unlink()
+        os._exit(1)
     match keys["effect"]:
         case "crash":
             os._exit(1)

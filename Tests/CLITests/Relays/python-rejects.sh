@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # tier: slow
 # needs: none
-# timed: a canary that is silent for 10 s fails the last two rollouts
-# Python services that poll a relay over HTTP are canaries: a rejection or a crash fails a rollout, and a good commit goes live.
+# timed: a canary that is silent for 10 s has a fault
+# Python services that poll a relay over HTTP are canaries: a repeated rejection or crash fails a rollout, and a good commit goes live.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/../Rollouts/fleet.sh"
 
@@ -41,22 +41,25 @@ propose v2
 eventually record_is '"\(.failure.commit) \(.failure.signal)"' "$head rejected"
 says 1 'pool.size an integer from 1 to 1000' configsync wait --revision "$head" --timeout "${PATIENCE:-240}"
 eventually is_clean
-eventually history_is api-1 v1 rejected v1
+eventually history_is api-1 v1 rejected v1 rejected v1
 revert "$head"
 all_run_head
 
-# It is killed during a trial. Once it has been silent for the TTL, its restart shows that it has crashed.
+# It is killed three times during a trial, and each time it starts again on the candidate.
 ends relay 0 TERM
 start_edge 10s
 eventually curl -fs "$url"
 all_run_head
 propose v3
-eventually history_is api-1 v1 rejected v1 v3
-stop api-1
-start_python api-1
+for setbacks in 1 2 3; do
+  eventually runs api-1 v3
+  stop api-1
+  : >"$work/api-1.log"
+  start_python api-1
+  eventually record_is '.prefixes[0].faults.setbacks' $setbacks
+done
 eventually record_is '"\(.failure.commit) \(.failure.signal)"' "$head crashed"
 eventually is_clean
-# Like any canary, it may have received the candidate again before the withdrawal.
 eventually runs api-1 v1
 revert "$head"
 all_run_head

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # tier: quick
 # needs: none
-# A commit that its canary rejects is withdrawn, and nobody else sees it.
+# A commit that its canary rejects twice is withdrawn, and nobody else sees it.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
 
@@ -15,7 +15,7 @@ start_instances api 10 --record-ttl 10m
 start_watcher /production/
 
 propose reject
-eventually test -s "$work/api-1.refused"
+eventually holds "$work/api-1.refused" $'reject\nreject'
 start_clock
 within 2 phase_is failed
 prints_nothing etcdctl get --prefix .candidate: --keys-only

@@ -2,7 +2,7 @@
 # tier: integration
 # needs: none
 # timed: a program crashes 1 s after its settle time, and records last 8 s
-# The program of `exec` crashes on a candidate: the rollout fails, and the restarted program runs on the live keys.
+# The program of `exec` keeps crashing on a candidate: the rollout fails, and the restarted program runs on the live keys.
 # RECORD_TTL=30s uses the default lease, which takes that much longer.
 # shellcheck source=Tests/CLITests/Rollouts/fleet.sh
 . "$(dirname "$0")/fleet.sh"
@@ -17,7 +17,7 @@ KIND='exec' start_instances api 10 --record-ttl "${RECORD_TTL:-8s}"
 fails_as() { # VERSION SIGNAL
   start_clock
   propose "$1"
-  within 40 record_is '"\(.failure.commit) \(.failure.signal)"' "$head $2"
+  within 90 record_is '"\(.failure.commit) \(.failure.signal)"' "$head $2"
   eventually is_clean
   eventually running_are v1 api-{1..10}
   same "$(have_seen "$1")" api-1
@@ -31,7 +31,7 @@ fails_as() { # VERSION SIGNAL
 # The program exits before it is ready. `exec` stays, and starts it again, although it has no --fallback.
 supervisor=$(cat "$work/api-1.pid")
 fails_as reject-early rejected
-seen_is api-1 'v1 reject-early v1'
+seen_is api-1 'v1 reject-early v1 reject-early v1'
 holds "$work/api-1.pid" "$supervisor"
 
 # The program exits after it was ready, and `exec` with it.

@@ -21,16 +21,19 @@ job --once
 
 propose bad
 eventually is_offered
-says 1 '' job --once
+for setbacks in 1 2 3; do
+  says 1 '' job --once
+  eventually record_is '.prefixes[0].faults.setbacks' $setbacks
+done
 eventually record_is .failure.commit "$head"
-holds "$work/runs" $'v1\nbad'
+holds "$work/runs" $'v1\nbad\nbad\nbad'
 says 0 '' configsync rollout retry --reason Test
 eventually record_is '.reason | contains("has exited on this candidate")' true
 
 # Without --once, the program is run again on the live keys, and its failure outlives it.
 job --settle-time 1h
-eventually record_is .phase failed
-holds "$work/runs" $'v1\nbad\nbad\nv1'
+eventually record_is '.prefixes[0].faults.lastSetback.kind' rejection
+holds "$work/runs" $'v1\nbad\nbad\nbad\nbad\nv1'
 
 steps '{percent: 10, bake: 2s}'
 propose v2
