@@ -94,9 +94,13 @@ good_commit() {
 }
 
 harmful_commit() { # EFFECT
+  # If all its workers were being recycled, the idle server would become the canary.
+  kill -STOP "${pids[load]}"
+  eventually is_listed "$(instance_name "$server-1")"
   offer "$server-$1" "$1"
+  eventually record_is '"\(.commits[0].commit) \(.prefixes[0].selected)"' "$head 1"
+  kill -CONT "${pids[load]}"
   if [ "$1" = startup ]; then
-    eventually record_is '"\(.commits[0].commit) \(.prefixes[0].selected)"' "$head 1"
     restart
     eventually has_failed
   fi
@@ -124,7 +128,8 @@ for server in $servers; do
   good_commit
   echo "$SECONDS s: $server passes a good commit"
   use_steps '{percent: 50, bake: 1m}'
-  for effect in crash kill ${limits[$server]:-} startup; do
+  # The limit comes last. Workers may reach it once they are back on the live keys, and the server is then left out.
+  for effect in crash kill startup ${limits[$server]:-}; do
     harmful_commit "$effect"
     echo "$SECONDS s: $server fails the effect '$effect'"
   done
