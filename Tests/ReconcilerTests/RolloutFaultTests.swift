@@ -303,6 +303,12 @@ struct RolloutFaultTests {
     #expect(fleet.exposed == [canary])
   }
 
+  @Test mutating func anInstanceThatOnlyRestartsIsNotLeftOut() async throws {
+    for _ in 0..<3 { try log(.stop, of: 1, secondsAgo: 10) }
+    try await fleet.run(seconds: 1)
+    #expect(fleet.exposed == [1])
+  }
+
   @Test mutating func canariesWithinMaxFailedCostTheOthersNothing() async throws {
     fleet = try Fleet(steps: [Fleet.step(100, bake: 10)], count: 4) { $0.maxFailedPercent = 25 }
     try await fleet.run(seconds: 1)

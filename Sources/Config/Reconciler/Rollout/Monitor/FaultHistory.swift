@@ -25,7 +25,8 @@ struct FaultHistory {
       $0.kind != .rejection && ($0.commit == nil || $0.commit == rollout.base)
         && (end - windows * length + 1...end).contains($0.time)
     }
-    leaveOutSick(among: group.instances, by: faults)
+    // The instance that is recycled most often may be the busiest, and so the best canary.
+    leaveOutSick(among: group.instances, by: faults.filter { $0.kind != .stop })
     let categories = Dictionary(grouping: faults.filter { !isLeftOut($0.draw) }) {
       FaultCategory(program: $0.program, kind: $0.kind)
     }
