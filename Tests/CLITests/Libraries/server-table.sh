@@ -29,7 +29,7 @@ become_server() { # NUMBER
     rq) command=("$python" -c 'import table_app, rq.cli; rq.cli.main()' worker --url "$BROKER") ;;
     node) command=(node "$sources/table-app.mjs" "$port") ;;
   esac
-  exec setsid env --default-signal CONFIGSYNC_INSTANCE="$(instance_name "$server-$1")" "${command[@]}"
+  exec setsid env --default-signal SERVER_LABEL="s$1" CONFIGSYNC_INSTANCE="$(instance_name "$server-$1")" "${command[@]}"
 }
 start() { BROKER=redis://127.0.0.1:${ports[4]}/$1 background "server-$1" become_server "$1"; } # NUMBER
 end_servers() {
@@ -94,13 +94,9 @@ good_commit() {
 }
 
 harmful_commit() { # EFFECT
-  # If all its workers were being recycled, the idle server would become the canary.
-  kill -STOP "${pids[load]}"
-  eventually is_listed "$(instance_name "$server-1")"
   offer "$server-$1" "$1"
-  eventually record_is '"\(.commits[0].commit) \(.prefixes[0].selected)"' "$head 1"
-  kill -CONT "${pids[load]}"
   if [ "$1" = startup ]; then
+    eventually record_is '"\(.commits[0].commit) \(.prefixes[0].selected)"' "$head 1"
     restart
     eventually has_failed
   fi
@@ -127,8 +123,8 @@ for server in $servers; do
   set_up
   good_commit
   echo "$SECONDS s: $server passes a good commit"
-  use_steps '{percent: 50, bake: 1m}'
-  # The limit comes last. Workers may reach it once they are back on the live keys, and the server is then left out.
+  # Without the label, the idle server would be selected if the other is recycling all its workers, or has just had faults.
+  use_steps '{percent: 50, bake: 1m, labels: {server: s1}}'
   for effect in crash kill startup ${limits[$server]:-}; do
     harmful_commit "$effect"
     echo "$SECONDS s: $server fails the effect '$effect'"

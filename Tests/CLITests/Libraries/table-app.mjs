@@ -5,7 +5,8 @@ import { createServer } from 'node:http';
 import { setTimeout } from 'node:timers/promises';
 import { follow } from '../../../Clients/node/src/index.js';
 
-const settings = await follow(process.env.PREFIX, (keys) => keys, { timeout: 600_000 });
+const labels = { server: process.env.SERVER_LABEL };
+const settings = await follow(process.env.PREFIX, (keys) => keys, { labels, timeout: 600_000 });
 if (settings.current.effect === 'startup') throw new Error('startup');
 
 function supervise() {

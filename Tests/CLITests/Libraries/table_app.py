@@ -13,7 +13,8 @@ import configsync
 
 Message = dict[str, Any]
 
-settings = configsync.follow(os.environ["PREFIX"], dict, timeout=None)
+labels: dict[str, str] = {"server": os.environ["SERVER_LABEL"]}
+settings = configsync.follow(os.environ["PREFIX"], dict, labels=labels, timeout=None)
 hoard: list[bytes] = []
 if settings.current["effect"] == "startup":
     os._exit(1)
