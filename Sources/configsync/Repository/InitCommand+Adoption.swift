@@ -7,7 +7,7 @@ import Importer
 
 extension InitCommand {
   private static let recipes: String =
-    "Documentation/reference/migration-rules.md#other-layouts shows how to map layers manually"
+    "Documentation/reference/migration.md#other-layouts shows how to map layers manually"
 
   /// The most lines about files that are not mapped.
   private static let listedFiles: Int = 10
