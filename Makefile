@@ -146,7 +146,7 @@ library: ## Build the Swift library as a dependency, and its documentation.
 libraries: setup-slow $(if $(PROGRAM),,build) ## Package the libraries in Clients/, and install each in a new service.
 	@Scripts/scenario.sh Libraries/packages $(abspath $(PROGRAM)) && echo "all libraries install"
 
-FROM ?= f6447311
+FROM ?= 575fcd63
 upgrade: setup release ## Upgrade three members from release FROM under writes. FORMER=BINARY saves building it.
 	@Tests/Benchmarks/upgrade.py $(FROM) $(FORMER)
 

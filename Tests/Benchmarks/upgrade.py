@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Upgrades three members of an earlier release one by one, under 100,000 writes or more.
+"""Upgrades three members of the previous release one by one, under 100,000 writes or more.
 
 usage: upgrade.py COMMIT [FORMER-PROGRAM]
 
@@ -12,7 +12,6 @@ import http.client
 import itertools
 import json
 import shutil
-import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -106,24 +105,14 @@ class Trial:
         self.cluster.processes[member] = subprocess.Popen([program, *line[1:]])
         wait_for("the member", lambda: self.ask(member, "get", "/w/0/0").returncode == 0)
 
-    def state(self, member: int) -> Path:
-        """Returns the database that a member uses."""
-        return max(self.folder.glob(f"m{member}/state/state-*.db"), key=lambda f: int(f.stem[6:]))
-
-    def formats(self) -> list[int]:
-        """Returns the format of each member's state."""
-        found = [sqlite3.connect(f"file:{self.state(n)}?mode=ro", uri=True) for n in range(3)]
-        return [db.execute("PRAGMA user_version").fetchone()[0] for db in found]
-
-    def replace(self, member: int, program: str, formats: list[int]) -> None:
-        """Restarts a member with a program, and checks the formats afterwards."""
+    def replace(self, member: int, program: str) -> None:
+        """Restarts a member with a program, and reports the longest wait of a write."""
         first = len(self.answered)
         self.stop(member)
         self.start(member, program)
         self.go_on()
-        assert self.formats() == formats, self.formats()
         which = "new" if program == PROGRAM else "former"
-        print(f"m{member} {which}: formats {formats}, longest wait {self.longest(first):.2f} s")
+        print(f"m{member} {which}: longest wait {self.longest(first):.2f} s")
 
     def longest(self, first: int) -> float:
         """Returns the longest time that a write has taken from one on."""
@@ -138,33 +127,6 @@ class Trial:
         for member in range(3):
             assert set(self.ask(member, "get", "--prefix", "/w/").stdout.splitlines()) == wanted
         assert self.ask(0, "check").returncode == 0
-
-
-def check_mixed(trial: Trial, former: str) -> None:
-    """Checks that the last former member gets a snapshot, and no command that it does not know."""
-    trial.replace(0, PROGRAM, [6, 6, 6])
-    trial.replace(1, PROGRAM, [7, 7, 6])
-    before = trial.state(2)
-    trial.stop(2)
-    trial.go_on()
-    trial.start(2, former)
-    assert trial.state(2) != before
-    repository = trial.folder / "repository"
-    repository.mkdir()
-    (repository / "configsync.yaml").write_text("apiVersion: configsync/v1\nprefix: /acme/\n")
-    (repository / "access.yaml").write_text(
-        "apiVersion: configsync/v1\nroles: {reader: [{prefix: /acme/, access: read}]}\n"
-    )
-    for command in ("init -q", "add -A", "-c user.name=A -c user.email=a@example.com commit -qm A"):
-        subprocess.run(["git", *command.split()], cwd=repository, check=True)
-    refusal = trial.ask(0, "apply", "--repo", str(repository))
-    assert "finish the upgrade" in refusal.stderr + refusal.stdout, refusal
-    copy = trial.folder / "m0/before-format-7.snapshot"
-    subprocess.check_output([former, "snapshot", "restore", copy], cwd=trial.folder)
-    print("the former program took a snapshot of a migrated leader, and restored the kept copy")
-    trial.replace(2, PROGRAM, [7, 7, 7])
-    assert trial.ask(0, "apply", "--repo", str(repository)).returncode == 0
-    trial.check_keys()
 
 
 def lose_disk(trial: Trial, member: int) -> None:
@@ -201,12 +163,8 @@ def with_lost_disks(trial: Trial, former: str) -> None:
 def in_order(trial: Trial, former: str) -> None:
     """Follows the manual, with the leader last. The first member also goes back once."""
     trial.go_on()
-    old = trial.formats()[0]
-    trial.replace(0, PROGRAM, [old, old, old])
-    trial.replace(0, former, [old, old, old])
-    trial.replace(0, PROGRAM, [old, old, old])
-    trial.replace(1, PROGRAM, [7, 7, old])
-    trial.replace(2, PROGRAM, [7, 7, 7])
+    for member, program in ((0, PROGRAM), (0, former), (0, PROGRAM), (1, PROGRAM), (2, PROGRAM)):
+        trial.replace(member, program)
     count, longest = len(trial.answered), trial.longest(0)
     leader = trial.cluster.endpoints.index(trial.cluster.leader())
     trial.cluster.processes[leader].kill()
@@ -220,8 +178,7 @@ def in_order(trial: Trial, former: str) -> None:
 
 if __name__ == "__main__":
     program = str(Path(sys.argv[2]).resolve()) if sys.argv[2:] else build_former(sys.argv[1])
-    migrates = "state format 6" in subprocess.check_output([program, "--version"], text=True)
-    for steps in (in_order, check_mixed if migrates else with_lost_disks):
+    for steps in (in_order, with_lost_disks):
         with tempfile.TemporaryDirectory() as name:
             running = Trial(program, name)
             try:

@@ -205,22 +205,6 @@ struct AdmissionTests {
     #expect(members.standing(of: 4) == .pending && members.standing(of: 5) == .pending)
   }
 
-  @Test(arguments: [("", Admission.Standing.admitted), ("c", .refused(witness: MemberID(1)))])
-  func anEarlierReleaseTestifiesByItsRoster(name: String, expected: Admission.Standing) throws {
-    var members = Members(founders: 3)
-    members.startEmpty(3)
-    var admission: Admission = try #require(members.admissions[3])
-    let roster: [Peer] = zip(1..., ["a", "b", name]).map {
-      Peer(id: MemberID($0), name: $1, urls: [])
-    }
-    let blank = WitnessState(isBlank: true, term: .zero, lastIndex: .zero, membership: .unknown)
-    for claim in admission.tick(membership: .unknown) {
-      #expect(admission.standing != .admitted)
-      admission.receive(.earlierRelease(roster: roster), to: claim, state: blank)
-    }
-    #expect(admission.standing == expected)
-  }
-
   @Test func theRegistryDropsRemovedMembersAtItsLimit() throws {
     var members = Members(founders: 1)
     members.bootstrap([1])

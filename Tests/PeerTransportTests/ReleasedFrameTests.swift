@@ -1,6 +1,5 @@
 import Cluster
 import NIOCore
-import NIOPosix
 import Raft
 import RaftLog
 import Testing
@@ -127,41 +126,5 @@ struct ReleasedFrameTests {
     for (body, fields) in leases {
       try pin(.lease(.init(from: one, to: two, number: 3, body: body)), "11 q1 q2 q3 \(fields)")
     }
-  }
-
-  @Test func anEarlierReleaseIsRecognizedByItsRefusal() async throws {
-    let server = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-      .childChannelInitializer { channel in
-        channel.eventLoop.makeCompletedFuture {
-          try channel.pipeline.syncOperations.addHandlers(
-            ByteToMessageHandler(PeerFrameDecoder()), FirstReleaseHandler(peers: peers))
-        }
-      }
-      .bind(host: "127.0.0.1", port: 0).get()
-    defer { server.close(promise: nil) }
-    let port: Int = try #require(server.localAddress?.port)
-    let peer = Peer(id: two, name: "b", urls: ["http://127.0.0.1:\(port)"])
-    #expect(await inquireReport(of: peer, as: nil)?.format == 6)
-    #expect(await inquireFeatures(of: peer, as: nil) == false)
-    let response: ClaimResponse = await present(
-      claim, after: hello, at: PeerAddress(host: "127.0.0.1", port: port), as: nil)
-    #expect(response == .earlierRelease(roster: peers))
-  }
-}
-
-/// Responds like a member of f60e72d, which refuses all inquiries except the one for its roster.
-private final class FirstReleaseHandler: ChannelInboundHandler {
-  typealias InboundIn = PeerFrame
-  private let peers: [Peer]
-
-  init(peers: [Peer]) { self.peers = peers }
-
-  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    let reason: String =
-      "this one speaks another version of the members' protocol: upgrade the older of the two"
-    let response: PeerFrame =
-      unwrapInboundIn(data) == .inquiry
-      ? .roster(.init(cluster: 9, peers: peers)) : .refused(reason: reason)
-    context.channel.writeAndFlush(ByteBuffer(bytes: response.encoded()), promise: nil)
   }
 }

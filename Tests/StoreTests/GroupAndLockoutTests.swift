@@ -21,7 +21,7 @@ struct GroupAndLockoutTests {
   }
 
   private func lock(_ name: AuthName, by caller: Caller = .cluster) throws {
-    let edit: AccessEdit = auth.lockout(of: name, isEnforced: true)
+    let edit: AccessEdit = auth.lockout(of: name)
     _ = try store.apply(.publish(Transaction(success: []), edit), for: caller).result.get()
   }
 

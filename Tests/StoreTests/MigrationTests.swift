@@ -14,8 +14,6 @@ struct MigrationTests {
     CREATE TABLE current(key BLOB PRIMARY KEY, id INTEGER NOT NULL) WITHOUT ROWID;
     INSERT INTO current SELECT key, id FROM
       (SELECT key, max(id) AS id, version FROM history GROUP BY key) WHERE version > 0;
-    DROP TABLE versions;
-    DROP TABLE indexing;
     PRAGMA user_version = 6;
     """
 
@@ -43,14 +41,16 @@ struct MigrationTests {
     return store
   }
 
-  @Test func aStateOfTheFormat6IsReadWhole() throws {
+  /// The second state was last opened during an upgrade, and then written by the release with format 6.
+  @Test(arguments: ["DROP TABLE versions; DROP TABLE indexing;", "DELETE FROM versions;"])
+  func aStateOfTheFormat6IsReadWhole(newTables: String) throws {
     let store = try store()
     _ = try store.store.makeDurable()
     let folder = store.folder.path + "/older"
     try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
     _ = try store.store.writeSnapshot(to: folder + "/state-0.db")
     let database = try DatabaseQueue(path: folder + "/state-0.db")
-    try database.write { try $0.execute(sql: MigrationTests.toFormat6) }
+    try database.write { try $0.execute(sql: MigrationTests.toFormat6 + newTables) }
     let hash = try database.read(MigrationTests.hashOfFormat6)
     try database.close()
     #expect(
@@ -66,32 +66,12 @@ struct MigrationTests {
     }
     #expect(try migrated.versions() == store.store.versions())
     #expect(try migrated.lease(5)?.keys == store.store.lease(5)?.keys)
-    // During an upgrade the members of both formats compare their states.
+    // Stored integrity reports have the hash of format 6.
     #expect(try migrated.stateSnapshot().hash() == hash)
     #expect(try store.store.stateSnapshot().hash() == hash)
-    #expect(try migrated.hasFormerFormat())
-    try migrated.migrate()
-    #expect(try !migrated.hasFormerFormat())
+    #expect(try migrated.newest.read { try Int.fetchOne($0, sql: "PRAGMA user_version") } == 7)
     // The second start finds the new format.
     #expect(try KeyValueStore(directory: folder, cluster: 1).stateSnapshot().hash() == hash)
-  }
-
-  @Test func theFormerProgramReadsWhatIsWrittenBeforeTheMigration() throws {
-    let store = try store()
-    let (path, index) = (store.store.incomingPath(from: 2), store.store.current.appliedIndex)
-    _ = try store.store.writeSnapshot(to: path)
-    try KeyValueStore.giveFormerFormat(to: path)
-    try store.store.directory.keepPrepared(path, index: index)
-    try store.store.installSnapshot(index: index)
-    try store.apply(.put(PutRequest("k1", .set([1]))))
-    try store.apply(.delete(DeleteRequest(.prefix("t"))))
-    try store.store.defragment()
-    try store.apply(.put(PutRequest("new", .set([2]))))
-    try store.apply(.lease(.revoke(id: 5)))
-    #expect(try store.store.hasFormerFormat())
-    #expect(
-      try store.store.newest.read(MigrationTests.hashOfFormat6)
-        == store.store.stateSnapshot().hash())
   }
 
   /// The hash of a state as a program with the format 6 computes it.

@@ -138,8 +138,6 @@ package enum ClusterError: Error, Hashable, Sendable {
   /// A change of the membership was refused.
   case membership(MembershipFailure)
   case notLeader
-  /// A member still runs a release that does not know the command.
-  case notUpgraded
   case tooLarge(bytes: Int, limit: Int)
   case stopped
 }

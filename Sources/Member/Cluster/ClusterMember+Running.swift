@@ -141,7 +141,7 @@ extension ClusterMember {
 
   private func tick(transport: some Transport) async {
     while !Task.isCancelled {
-      admission.tick(state: witnessState, transport: transport)
+      admission.tick(membership: status.membership, transport: transport)
       // If the sleep is cancelled, the loop ends at its next check.
       try? await environment.clock.sleep(for: configuration.heartbeatInterval)
       let late = waiters.withLock { $0.advance() }

@@ -67,8 +67,6 @@ package final class ClusterMember: Sendable, TransportDelegate {
   let leaseClock: Mutex<LeaseClock>
   let tokens: Mutex<TokenTable>
   let counting = Mutex(MemberCounts())
-  package let versions = Mutex(PeerVersions())
-  package let features = Mutex(PeerFeatures())
   /// Members and ids of removed members, as of the applied entries.
   let roll: Mutex<(members: [StoredMember], removed: Set<UInt64>)>
   /// Last index of the log when this member started. Tokens admitted up to it may have expired, and
@@ -173,12 +171,10 @@ package final class ClusterMember: Sendable, TransportDelegate {
     _ action: Command.Action, for caller: Caller = .cluster,
     changing change: MembershipChange? = nil, queued: () -> Void = {}
   ) async throws(ClusterError) -> Outcome {
-    try checkAllKnow(action)
     let request = numbers.nextRequest()
     if caller.user != nil, store.auth.bars(caller) {
       return Outcome(refusing: request, with: .auth(.permissionDenied), at: store.current.revision)
     }
-    if case .groupMember = caller, !supportsGroupsAndLockouts { throw .notUpgraded }
     let number = request.number
     let payload = Command(request: request, caller: caller, action: action).encoded()
     let limit = configuration.limits.commandBytes
@@ -233,8 +229,6 @@ package final class ClusterMember: Sendable, TransportDelegate {
   }
 
   package func unreachable(_ member: MemberID) {
-    versions.withLock { $0.lose(member) }
-    features.withLock { $0.doubt(member) }
     _ = inbox.offer(.raft(.unreachable(member)))
   }
 

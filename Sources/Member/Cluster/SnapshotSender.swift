@@ -23,9 +23,6 @@ final class SnapshotSender: Sendable {
       let path = member.store.outgoingPath(to: peer.rawValue)
       do {
         let state = try member.store.writeSnapshot(to: path)
-        if member.versions.withLock({ $0.isFormer(peer) }) {
-          try KeyValueStore.giveFormerFormat(to: path)
-        }
         failures.withLock { $0[peer] = nil }
         let mark = SnapshotMark(
           index: LogIndex(state.appliedIndex), term: Term(state.appliedTerm))

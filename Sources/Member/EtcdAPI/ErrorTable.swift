@@ -82,14 +82,6 @@ extension GRPCStatus {
     case .dropped: self.init(.unavailable, "etcdserver: leader changed")
     case .notLeader: self.init(.failedPrecondition, "etcdserver: not leader")
     case .membership(let failure): self.init(failure)
-    case .notUpgraded:
-      self.init(
-        .failedPrecondition,
-        """
-        configsync: secrets, access.yaml and groups require the new version on every member: \
-        finish the upgrade
-        """
-      )
     case .tooLarge: self.init(.invalidArgument, "etcdserver: request is too large")
     case .stopped: self = .serverStopped
     }

@@ -151,8 +151,8 @@ struct MaintenanceService: Sendable {
     session.audit.note(await session.audit.user(of: session), about: [:])
     let isFromGo: Bool = session.isStreamFromGo
     let convert: @Sendable (String, KeyValueStore) throws -> Void = { path, store in
-      // etcd's tools check a backup by opening it. During an upgrade the former release must restore it.
-      guard isFromGo, try !store.hasFormerFormat() else { return }
+      // etcd's tools check a backup by opening it.
+      guard isFromGo else { return }
       defer { store.removeSnapshot(at: path + ".etcd") }
       try store.checkRoomForRewrite()
       try EtcdExport.convert(path, to: path + ".etcd")

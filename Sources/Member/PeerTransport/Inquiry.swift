@@ -25,39 +25,23 @@ package func inquire(
   }
 }
 
-/// Asks a member about itself; nil without an answer. Of the first release only the format is known.
+/// Asks a member about itself; nil without an answer.
 package func inquireReport(of peer: Peer, as identity: TLSIdentity?) async -> PeerReport? {
-  guard let address = peer.urls.compactMap(PeerAddress.init(url:)).first else { return nil }
-  return switch try? await ask(.reportInquiry, at: address, as: identity) {
-  case .report(let report): report
-  case .refused(PeerFrame.Hello.versionRefusal): PeerReport(format: PeerVersions.first)
-  default: nil
-  }
+  guard let address = peer.urls.compactMap(PeerAddress.init(url:)).first,
+    case .report(let report)? = try? await ask(.reportInquiry, at: address, as: identity)
+  else { return nil }
+  return report
 }
 
-/// Asks a member whether it supports groups and lockouts; nil without a response.
-package func inquireFeatures(of peer: Peer, as identity: TLSIdentity?) async -> Bool? {
-  guard let address = peer.urls.compactMap(PeerAddress.init(url:)).first else { return nil }
-  return switch try? await ask(.featureInquiry, at: address, as: identity) {
-  case .report: true
-  case .refused(PeerFrame.Hello.versionRefusal): false
-  default: nil
-  }
-}
-
-/// Sends a claim to the member at `address`. One of an earlier release is asked for its roster.
+/// Sends a claim to the member at `address`.
 func present(
   _ claim: DirectoryClaim, after hello: PeerFrame.Hello, at address: PeerAddress,
   as identity: TLSIdentity?
 ) async -> ClaimResponse {
   // The link to the same member logs why it is unreachable or refuses this one.
   switch try? await ask(.claim(hello, claim), at: address, as: identity) {
-  case .testimony(let testimony): return .testimony(testimony)
-  case .refused(PeerFrame.Hello.versionRefusal):
-    let roster: ClusterRoster? = try? await inquire(at: address, as: identity)
-    guard let roster, roster.cluster == hello.cluster else { return .unreachable }
-    return .earlierRelease(roster: roster.peers)
-  default: return .unreachable
+  case .testimony(let testimony): .testimony(testimony)
+  default: .unreachable
   }
 }
 

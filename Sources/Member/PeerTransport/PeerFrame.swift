@@ -8,14 +8,14 @@
 // closes the connection.
 //
 // A member that wants to join sends an inquiry instead of the hello, and is answered with the
-// roster. An inquiry with another magic asks for the member's report about itself;
-// the first release refuses it as one of another version. A frame that breaks these rules closes the connection.
+// roster. An inquiry with another magic asks for the member's report about itself.
+// A frame that breaks these rules closes the connection.
 //
 // A member with a new data directory sends a claim: an inquiry with a third magic, the fields of a
-// hello, and the body in ClaimCoding.swift. The response is a testimony. Releases without claims
-// refuse it as an inquiry of another version.
+// hello, and the body in ClaimCoding.swift. The response is a testimony.
 //
-// An inquiry with a fourth magic asks for the report, too. Releases without groups and lockouts refuse it.
+// An inquiry with a fourth magic asks for the report, too. During a rolling upgrade, the previous release
+// sends it, and refuses writes by groups until a quorum has responded.
 
 import BinaryCoding
 import Cluster
@@ -83,8 +83,6 @@ enum PeerFrame: Hashable {
 
   struct Hello: Hashable {
     /// Reason sent to a member with another version of the protocol.
-    ///
-    /// This text is part of the protocol and must never change: members recognize an earlier release by it.
     static let versionRefusal =
       "this one speaks another version of the members' protocol: upgrade the older of the two"
     static let otherVersion = DecodingFailure(

@@ -11,7 +11,7 @@ package import Raft
 
 /// Random id of a data directory. A member that has lost its disk comes back with another one.
 package struct DirectoryID: Hashable, Sendable {
-  /// Placeholder for the directory of a member whose release has no directory ids.
+  /// The placeholder that a stored registry may have for a member whose release had no directory ids.
   package static let unknown = DirectoryID(0)
 
   package var rawValue: UInt64

@@ -123,9 +123,6 @@ package struct ConfigSyncServer: Sendable {
       announce(member), Task { await identities.keepFresh(logger: logger) },
       Task { await keeper.run() }, Task { await issuers.run() },
       Task { await beside(running) }, Task { await joiner?.accompany(member) { signal.finish() } },
-      Task {
-        await MemberUpgrade(member: member, identity: identities.peers, logger: logger).run()
-      },
     ]
     let wasRemoved = await ConfigSyncServer.runUntilStopped(member, behind: listener) {
       await ConfigSyncServer.run(member, over: transport, until: removal, andFor: pause)

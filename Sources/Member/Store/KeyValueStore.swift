@@ -58,7 +58,7 @@ package final class KeyValueStore: Sendable {
   /// Adds the tables that this program needs to a database.
   static func prepare(_ db: Database) throws {
     try Schema.complete(db)
-    try Migration(db: db).begin()
+    try Migration(db: db).run()
     try VersionIndex(db: db).complete()
   }
 

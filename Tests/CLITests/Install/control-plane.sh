@@ -109,7 +109,7 @@ helm uninstall configsync >>helm.log
 kubectl delete pvc -l app.kubernetes.io/instance=configsync,app.kubernetes.io/component=member >/dev/null
 # The keys survive an uninstall, and the released chart can't adopt them.
 kubectl delete secret configsync-{client,peer}{,-ca} configsync-{root,reconciler} >/dev/null
-git -C "$project" archive "${FROM:-50f4c3f}" Packaging/helm | tar -x
+git -C "$project" archive "${FROM:-575fcd63}" Packaging/helm | tar -x
 helm install configsync Packaging/helm/configsync --set image.tag=former,initialClusterToken=restored >>helm.log
 retry is statefulset/configsync .status.readyReplicas 3
 use_root_certificate
@@ -117,6 +117,6 @@ retry configsync put /steps/1 former
 step=1 before=$(ids)
 release
 is configmap/configsync .data.CONFIGSYNC_INITIAL_CLUSTER_STATE existing
-passed 3 "upgrade from the chart of ${FROM:-50f4c3f}"
+passed 3 "upgrade from the chart of ${FROM:-575fcd63}"
 same "$(ids)" "$before"
 says 1 '' grep 'grace period' node.log

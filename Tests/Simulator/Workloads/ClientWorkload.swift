@@ -128,7 +128,7 @@ struct ClientWorkload {
 
   private func failure(_ error: ClusterError) -> ClientHistory.Answer {
     switch error {
-    case .dropped, .overloaded, .tooLarge, .notUpgraded: .refused
+    case .dropped, .overloaded, .tooLarge: .refused
     case .timedOut, .stopped, .membership, .notLeader: .unknown
     }
   }

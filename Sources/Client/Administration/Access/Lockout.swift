@@ -5,8 +5,7 @@ import StoreModel
 /// The result of locking a user out.
 package struct Lockout: Sendable, Encodable {
   package var user: String
-  /// True if every member refuses the user. Otherwise the store is etcd or has members of an earlier
-  /// release, and the user has lost its roles instead.
+  /// True if every member refuses the user. Otherwise the store is etcd, and the user has lost its roles instead.
   package var isEnforced: Bool
   /// False if the store had no user of this name.
   package var existed: Bool
@@ -42,7 +41,7 @@ package struct Lockout: Sendable, Encodable {
   package var warnings: [String] {
     let roles: String = takenRoles.isEmpty ? "none" : oneLine(takenRoles.joined(separator: ", "))
     let unenforced: String =
-      "etcd and members of earlier releases don't enforce lockouts, so '\(oneLine(user))' has lost its roles "
+      "etcd doesn't enforce lockouts, so '\(oneLine(user))' has lost its roles "
       + "instead (\(roles)). Its open watches may continue, and unlocking only restores the roles in access.yaml"
     return isEnforced ? [] : [unenforced]
   }

@@ -29,7 +29,10 @@ struct Admission: Sendable {
     var ticksUntilRetry: Int = 0
     /// The latest response; nil before the first.
     var response: ClaimResponse?
-    var testimony: Testimony?
+
+    var testimony: Testimony? {
+      if case .testimony(let testimony) = response { testimony } else { nil }
+    }
   }
 
   let own: MemberID
@@ -109,13 +112,12 @@ struct Admission: Sendable {
   }
 
   /// Handles the response to a claim.
-  mutating func receive(_ response: ClaimResponse, to claim: DirectoryClaim, state: WitnessState) {
+  mutating func receive(_ response: ClaimResponse, to claim: DirectoryClaim) {
     var exchange: Exchange = exchanges[claim.to] ?? Exchange()
     exchange.isInFlight = false
     exchange.attempts += 1
     exchange.ticksUntilRetry = min(exchange.attempts, retryTicks)
     exchange.response = response
-    exchange.testimony = testimony(in: response, to: claim, state: state)
     exchanges[claim.to] = exchange
     // A response to a pending claim says nothing about the history of an admitted member: since
     // the claim was sent, this member may have published its name, or bootstrapped with others.
@@ -136,27 +138,6 @@ struct Admission: Sendable {
       return []
     }
     return wanted.subtracting([own]).sorted()
-  }
-
-  private func testimony(
-    in response: ClaimResponse, to claim: DirectoryClaim, state: WitnessState
-  ) -> Testimony? {
-    switch response {
-    case .testimony(let testimony): return testimony
-    case .unreachable: return nil
-    case .earlierRelease(let roster):
-      let listed: Peer? = roster.first { $0.id == own }
-      let hasStarted: Bool = listed.map { !$0.name.isEmpty } ?? false
-      // An admitted member has published its name itself, unless it has never had a peer to tell.
-      let isUsed: Bool = hasStarted && (claim.isPending || state.membership.all == [own])
-      let isKnown: Bool = listed != nil || !claim.isPending
-      return Testimony(
-        verdict: isUsed ? .identityUsed : isKnown ? .recorded : .unknownMember, isPending: false,
-        state: WitnessState(
-          isBlank: roster.allSatisfy(\.name.isEmpty), term: .zero, lastIndex: .zero,
-          membership: Membership(voters: roster.map(\.id))),
-        directories: [claim.to: .unknown])
-    }
   }
 
   private mutating func take(_ testimony: Testimony, from witness: MemberID) {

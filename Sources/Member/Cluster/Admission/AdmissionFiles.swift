@@ -4,8 +4,8 @@ import RaftLog
 
 /// The files in a data directory that hold the durable part of an `Admission`.
 ///
-/// A pending directory has `identity.pending` instead of `identity`, so that earlier releases take
-/// it for an empty one. A refused directory has the file `refused`, with the reason.
+/// A pending directory has `identity.pending` instead of `identity`.
+/// A refused directory has the file `refused`, with the reason.
 struct AdmissionFiles: Sendable {
   let configuration: ClusterConfiguration
   let disk: any Disk
@@ -66,8 +66,8 @@ struct AdmissionFiles: Sendable {
     try registry.write(in: directory, disk: disk)
   }
 
-  /// Returns nil for a corrupt registry. The member's own log is intact, and like a member of an
-  /// earlier release it still knows from the replicated state which members have started.
+  /// Returns nil for a corrupt registry. The member's own log is intact, and it still
+  /// knows from the replicated state which members have started.
   private func readRegistry(logger: Logger) throws(LogError) -> DirectoryRegistry? {
     do throws(LogError) {
       return try DirectoryRegistry.read(in: directory, disk: disk)

@@ -59,11 +59,11 @@ final class AdmissionKeeper: Sendable {
   }
 
   /// Sends the claims that are due.
-  func tick(state: WitnessState, transport: some Transport) {
+  func tick(membership: Membership, transport: some Transport) {
     guard gate != .everyone else { return }
-    for claim in admission.withLock({ $0.tick(membership: state.membership) }) {
+    for claim in admission.withLock({ $0.tick(membership: membership) }) {
       transport.send(claim) { [self] response in
-        change({ $0.receive(response, to: claim, state: state) }, then: { _ in })
+        change({ $0.receive(response, to: claim) }, then: { _ in })
       }
     }
     reportWaiting()

@@ -25,7 +25,6 @@ extension ClusterMember {
   }
 
   package func greeted(by member: MemberID) {
-    features.withLock { $0.doubt(member) }
     admission.noteConnection(from: member, membership: status.membership)
   }
 

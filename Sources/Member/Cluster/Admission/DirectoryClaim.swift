@@ -69,8 +69,6 @@ package struct Testimony: Hashable, Sendable {
 /// Result of sending a `DirectoryClaim`.
 package enum ClaimResponse: Hashable, Sendable {
   case testimony(Testimony)
-  /// The witness runs a release without claims. Its roster names the members that have started.
-  case earlierRelease(roster: [Peer])
   case unreachable
 }
 

@@ -23,8 +23,7 @@ extension AuthService {
           "configsync: you can't lock out yourself or the user 'root': an administrator must remain"
         )
       }
-      let edit: AccessEdit = state.lockout(
-        of: name, isEnforced: base.member.supportsGroupsAndLockouts)
+      let edit: AccessEdit = state.lockout(of: name)
       let outcome: Outcome = try await session.propose(.publish(Transaction(success: []), edit))
       if case .transaction(let result) = try outcome.result.get(), result.hasSucceeded { return }
     }

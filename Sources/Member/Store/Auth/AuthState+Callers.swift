@@ -62,13 +62,11 @@ extension AuthState {
   /// Returns the changes that lock a user out, who need not exist.
   ///
   /// The user is created again with the same password and roles. That invalidates its tokens permanently,
-  /// and members of every release then refuse the commands that it has in flight.
-  ///
-  /// - Parameter isEnforced: true if all members refuse locked users. The user then gets the lock role,
-  ///   which tells clients so.
-  package func lockout(of name: AuthName, isEnforced: Bool) -> AccessEdit {
+  /// and members then refuse the commands that it has in flight. The user also gets the lock role, which
+  /// tells clients that the lockout is enforced.
+  package func lockout(of name: AuthName) -> AccessEdit {
     let (user, role) = (users[name], name.lockRole)
-    let held: [AuthName] = (user?.roles ?? []).filter { $0 != role } + (isEnforced ? [role] : [])
+    let held: [AuthName] = (user?.roles ?? []).filter { $0 != role } + [role]
     var changes: [AuthChange] = roles[role] != nil ? [] : [.addRole(role)]
     if user != nil { changes.append(.deleteUser(name)) }
     changes.append(.addUser(name, passwordHash: user?.passwordHash))

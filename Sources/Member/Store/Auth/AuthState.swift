@@ -36,8 +36,8 @@ package struct AuthState: Sendable {
     return try replicatedRights(of: caller)
   }
 
-  /// Returns the permissions with which a command is applied. They ignore a user's lockout, as release
-  /// 50f4c3f does: a member refuses a locked user before it proposes a command.
+  /// Returns the permissions with which a command is applied. They ignore a user's lockout: a member
+  /// refuses a locked user before it proposes a command, and a logged command must always have the same effect.
   func replicatedRights(of caller: Caller) throws(StoreError) -> Rights {
     guard isEnabled else { return .everything }
     switch caller {

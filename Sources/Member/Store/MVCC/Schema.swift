@@ -5,7 +5,7 @@
 //   in the order of events, and a watch from a revision is one scan. A row with version 0 is a
 //   deletion.
 // - `authors` has the user behind a row of `history`, if there is one. No other table depends on it, and
-//   members need not agree on it: programs from before it neither read nor fill it.
+//   members need not agree on it: rows that were written before it existed have no author.
 // - `versions` is the index of `history` by key. It has all rows before `next` in `indexing`, the others
 //   follow later. So members may differ in both.
 // - `leaseKeys` has a row for each live key with a lease. The key's newest row names the same
@@ -25,7 +25,7 @@ import GRDB
 
 package enum Schema {
   package static let version = 7
-  /// The version of the former release; see `Migration`.
+  /// The oldest version that `Migration` accepts.
   package static let oldestVersion = 6
   static let positionBits: Int64 = 24
   static let maximumPosition: Int64 = 1 << positionBits - 1
