@@ -282,7 +282,7 @@ def start_reconciler(
         file.write(SECRET)
     flags = {
         "--repo": url,
-        "--branch": "main",
+        "--rev": "main",
         "--interval": "3600",
         "--mirror-dir": os.path.join(folder, "mirrors"),
         "--listen-webhooks": f"127.0.0.1:{port}",

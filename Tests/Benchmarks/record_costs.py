@@ -143,7 +143,7 @@ class Trial:
             "status": partial(subprocess.run, status, env=self.environment, capture_output=True),
             "log -n 5": partial(self.run, "log", "-n", "5"),
             "blame PREFIX": partial(self.run, "blame", "/production/service-7/"),
-            "wait FIRST": partial(self.run, "wait", "--revision", self.commits[1]),
+            "wait FIRST": partial(self.run, "wait", self.commits[1]),
             "plan": partial(self.run, "plan"),
         }
         costs = {}

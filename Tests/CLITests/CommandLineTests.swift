@@ -106,7 +106,7 @@ import Testing
     }
     #expect(try shell("$PROGRAM build --repo \(git.path)").status == 0)
     try git.commit(["a.yaml": "x: [\n"], "second")
-    for format in ["human", "json", "sarif"] {
+    for format in ["text", "json", "sarif"] {
       let command = "$PROGRAM validate -o \(format) --repo \(git.path)"
       #expect(try shell(command + " >/dev/full").status == 2 && shell(command).status == 1)
     }

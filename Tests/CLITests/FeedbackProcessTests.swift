@@ -9,7 +9,7 @@ struct FeedbackProcessTests {
     let repository = try GitFixture()
     let commit = try repository.commit(["a.yaml": "x: 1\n"], "one")
     let cluster = try ProcessCluster(["a"])
-    try cluster.start("a", ["--source", repository.path])
+    try cluster.start("a", ["--repo", repository.path])
     try await wait(for: commit, of: "default", in: cluster)
   }
 

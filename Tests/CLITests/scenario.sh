@@ -46,7 +46,7 @@ python_of() { echo "$project/.build-etcd/clients/$1/bin/python"; }
 take_example() { cp -r "$project/Examples/$1/." .; }
 publish() { commit && apply --repo . >/dev/null; }
 change() { sed -i "$2" "$1" && publish; } # FILE SCRIPT
-rollout() { configsync wait --revision "$(git rev-parse HEAD)" --timeout "${PATIENCE:-240}" --consumers "$@"; }
+rollout() { configsync wait "$(git rev-parse HEAD)" --timeout "${PATIENCE:-240}" --consumers "$@"; }
 logs() { eventually grep -qF -- "$2" "$work/$1.log"; } # NAME TEXT
 holds() { same "$(cat "$1")" "$2"; }
 

@@ -13,20 +13,12 @@ struct MemberSourceOptions: ParsableArguments {
   @Option(help: "The path or URL of a repository for the leader to reconcile.")
   var repo: String?
 
-  /// Name of `--repo` in released versions.
-  @Option(name: .customLong("source"), help: .hidden)
-  var formerRepo = environment("SOURCE", "")
-
   @Option(help: SourceDirectory.help) var path: SourceDirectory = .root
 
   @OptionGroup var scope: ScopeOptions
 
   @Option(help: "The branch, tag or commit to follow in --repo.")
   var rev: String?
-
-  /// Name of `--rev` in released versions.
-  @Option(name: .customLong("source-branch"), help: .hidden)
-  var formerRev = environment("SOURCE_BRANCH", "HEAD")
 
   @Option(help: "A config file that lists the sources, as for 'run --config'. Replaces --repo.")
   var sourceConfig = environment("SOURCE_CONFIG", "")
@@ -37,9 +29,11 @@ struct MemberSourceOptions: ParsableArguments {
   @Option(help: "A file with the password for --source-user.")
   var sourcePasswordFile = environment("SOURCE_PASSWORD_FILE", "")
 
-  private var url: String { repo ?? formerRepo }
+  private var url: String { repo ?? "" }
 
   func validate() throws {
+    if repo == nil, sourceConfig.isEmpty { try refuseEnvironment("SOURCE", instead: "pass --repo") }
+    if repo != nil, rev == nil { try refuseEnvironment("SOURCE_BRANCH", instead: "pass --rev") }
     guard url.isEmpty || sourceConfig.isEmpty else {
       throw ValidationError("--repo and --source-config can't be combined")
     }
@@ -70,7 +64,7 @@ struct MemberSourceOptions: ParsableArguments {
   func sources() throws -> DaemonFile {
     guard sourceConfig.isEmpty else { return try DaemonSettings.read(sourceConfig) }
     guard !url.isEmpty else { return DaemonFile() }
-    var file = DaemonFile(repository: url, branch: rev ?? formerRev, directory: path, name: nil)
+    var file = DaemonFile(repository: url, branch: rev ?? "HEAD", directory: path, name: nil)
     file.sources[0].scope = try scope.scope() ?? .whole
     return file
   }
@@ -97,7 +91,7 @@ struct MemberSourceOptions: ParsableArguments {
       logger: logger
     ) { [only = options.scope?.only.entries ?? []] in
       try opener.open(
-        url, branch: rev ?? formerRev, directory: path, only: only, history: .head,
+        url, branch: rev ?? "HEAD", directory: path, only: only, history: .head,
         with: GitCredentials(),
         trusting: TrustedSigners())
     }

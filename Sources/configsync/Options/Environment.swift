@@ -58,6 +58,12 @@ func environmentChoice<Value: RawRepresentable & CaseIterable>(
   return standard
 }
 
+/// Throws if a variable is set that this command doesn't read, and that must not be ignored silently.
+func refuseEnvironment(_ name: String, instead advice: String) throws {
+  guard environment(name)?.isEmpty == false else { return }
+  throw ValidationError("this command doesn't read CONFIGSYNC_\(name): unset it, and \(advice)")
+}
+
 /// Invalid `CONFIGSYNC_…` variables. They are read while flags get their defaults, where nothing
 /// can be thrown, so they are recorded here and `check` throws.
 enum EnvironmentProblems {

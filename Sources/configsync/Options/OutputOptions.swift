@@ -5,11 +5,6 @@ import Foundation
 /// The form of a command's output.
 enum OutputFormat: String, ExpressibleByArgument, CaseIterable {
   case text, json
-
-  /// Accepts the names of released versions, too.
-  init?(argument: String) {
-    self.init(rawValue: argument == "human" || argument == "table" ? "text" : argument)
-  }
 }
 
 /// Flag `-o text|json`.

@@ -8,14 +8,10 @@ struct PointOptions: ParsableArguments {
   @Option(help: "The same as the argument.")
   var rev: String?
 
-  /// The name of `--rev` in released versions of `wait`.
-  @Option(help: .hidden)
-  var revision: String?
-
-  var name: String? { positional ?? rev ?? revision }
+  var name: String? { positional ?? rev }
 
   func validate() throws {
-    guard positional == nil || rev ?? revision == nil else {
+    guard positional == nil || rev == nil else {
       throw ValidationError("name only one commit or revision")
     }
   }

@@ -38,11 +38,6 @@ struct RepeatedFlags {
     var command: Command
   }
 
-  /// The current name of each hidden, old flag, and the one of the two that is used if both are given.
-  private static let renamed: [String: (current: String, winner: String)] = [
-    "branch": ("rev", "branch"), "name": ("source", "source"), "source": ("repo", "repo"),
-    "source-branch": ("rev", "rev"), "revision": ("rev", "rev"),
-  ]
   /// The long names of short flags that are not their first letter, and of synonyms.
   private static let abbreviated: [String: String] = ["at": "rev", "m": "reason", "n": "limit"]
 
@@ -68,8 +63,7 @@ struct RepeatedFlags {
     let names: Set<String> = Set(occurrences.map(\.name))
     return names.count < occurrences.count
       || names.contains { name in
-        let other: String? = RepeatedFlags.abbreviated[name] ?? RepeatedFlags.renamed[name]?.current
-        return other.map(names.contains) == true
+        RepeatedFlags.abbreviated[name].map(names.contains) == true
           || (name.count == 1 && names.contains { $0 != name && $0.hasPrefix(name) })
       }
   }
@@ -105,13 +99,6 @@ struct RepeatedFlags {
       let values: [[UInt8]] = values(of: names)
       if Set(values).count > 1 {
         result.append("--\(long) takes one value but was given \(values.count); using the last")
-      }
-      if !definition.shouldDisplay, let (current, winner) = RepeatedFlags.renamed[long],
-        let old: [UInt8] = values.last, let new: [UInt8] = self.values(of: [current]).last,
-        old != new
-      {
-        result.append(
-          "--\(long) is the old name of --\(current), and both were given; using --\(winner)")
       }
     }
     return result

@@ -68,7 +68,7 @@ struct ApplyCommand: AsyncParsableCommand {
     options.freezeOverride = duringFreeze.map { .init(by: cluster.operatorName, reason: $0) }
     options.reviewOverride = withoutReview.map { .init(by: cluster.operatorName, reason: $0) }
     let (chosen, secrets) = (options, try secrets.settings())
-    var gate: Reconciler.RolloutOptions = try arguments.rollout.options(of: arguments.name)
+    var gate: Reconciler.RolloutOptions = try arguments.rollout.options(of: arguments.source)
     gate.defersToDaemon = true
     let rollout: Reconciler.RolloutOptions = gate
     let printer = CommitPrinter(

@@ -231,7 +231,7 @@ struct DevCommand: AsyncParsableCommand {
     ) { source }
     followed.observer = log.note(_:)
     followed.checkout = branch ?? "HEAD"
-    followed.rollout = try arguments.rollout.options(of: arguments.name)
+    followed.rollout = try arguments.rollout.options(of: arguments.source)
     return try ReconcilerDaemon(file, [followed], logger: logger)
   }
 
@@ -251,7 +251,8 @@ struct DevCommand: AsyncParsableCommand {
       )
     }
     var file = DaemonFile(
-      repository: path, branch: branch ?? "HEAD", directory: repository.path, name: arguments.name)
+      repository: path, branch: branch ?? "HEAD", directory: repository.path, name: arguments.source
+    )
     file.sources[0].interval = interval.duration
     var settings = try flags.settings(in: dataDir) { file }
     settings?.memberPages = pagePolicy

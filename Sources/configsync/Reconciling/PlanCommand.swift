@@ -13,8 +13,6 @@ import Records
 struct PlanCommand: AsyncParsableCommand {
   enum Format: String, ExpressibleByArgument, CaseIterable {
     case text, json, markdown
-
-    init?(argument: String) { self.init(rawValue: argument == "human" ? "text" : argument) }
   }
 
   static let configuration = CommandConfiguration(
@@ -87,7 +85,7 @@ struct PlanCommand: AsyncParsableCommand {
         source: opened, target: EtcdConfigTarget(client), clock: .system)
       let named: SourceStatus? = try await client.records().status(
         of: reconciler.name(arguments.options()))
-      guard named == nil, arguments.name == nil else { return named }
+      guard named == nil, arguments.source == nil else { return named }
       var search = SourceSearch()
       search.clone = opened.repository
       search.directory = opened.repository.directory
@@ -134,7 +132,7 @@ struct PlanCommand: AsyncParsableCommand {
     let local: GitRepository = opened.repository
     guard let live, let follows: String = opened.otherBranch(than: live.branch) else { return nil }
     // Scripts name the source, and get the store's plan as long as it is that of the merge.
-    if arguments.name != nil,
+    if arguments.source != nil,
       opened.branch == nil || (try? local.isAncestor(live.facts.commit, of: tip)) == true
     {
       return nil
@@ -230,7 +228,7 @@ struct PlanCommand: AsyncParsableCommand {
     let source: GitConfigSource = opened
     let options: ReconcileOptions = try arguments.options()
     let secrets = try secrets.settings()
-    let rollout: Reconciler.RolloutOptions = try arguments.rollout.config(of: arguments.name)
+    let rollout: Reconciler.RolloutOptions = try arguments.rollout.config(of: arguments.source)
       .options
     guard let base: String = try await local?.gitName(of: base, in: cluster) ?? base else {
       let (plan, scope): (ReconcilePlan, SourceScope?) = try await cluster.withClient { client in

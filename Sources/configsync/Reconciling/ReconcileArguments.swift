@@ -24,10 +24,6 @@ struct ReconcileArguments: ParsableArguments {
   @Option(help: "The source's name in the store. Default: the name in configsync.yaml.")
   var source: String?
 
-  /// Name of `--source` in released versions.
-  @Option(name: .customLong("name"), help: .hidden)
-  var formerSource: String?
-
   @OptionGroup var scope: ScopeOptions
 
   @Option(help: "Which commits to apply on the first sync: head, full or since=REVISION.")
@@ -53,16 +49,14 @@ struct ReconcileArguments: ParsableArguments {
   @OptionGroup var rollout: RolloutArguments
 
   func validate() throws {
-    if let name, !SourceName.isValid(name) {
+    if let source, !SourceName.isValid(source) {
       throw ValidationError("--source must be \(SourceName.rule)")
     }
   }
 
-  var name: String? { source ?? formerSource }
-
   func options() throws -> ReconcileOptions {
     var options = ReconcileOptions(
-      name: name, history: history, acceptsRewrite: acceptRewrite,
+      name: source, history: history, acceptsRewrite: acceptRewrite,
       requiresSignatures: requireSignatures, drift: drift)
     options.acceptsLostHead = acceptLostHead
     options.scope = try scope.scope()

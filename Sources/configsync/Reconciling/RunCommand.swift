@@ -36,11 +36,7 @@ struct RunCommand: AsyncParsableCommand {
   @Option(
     help:
       "The branch, tag or commit to follow. HEAD is the branch that is checked out at the start.")
-  var rev = environment("REV") ?? environment("BRANCH", "HEAD")
-
-  /// Name of `--rev` in released versions.
-  @Option(name: .customLong("branch"), help: .hidden)
-  var formerRev: String?
+  var rev = environment("REV", "HEAD")
 
   @Option(help: "How often to poll the repository.")
   var interval = environment("INTERVAL", TimeSpan(.seconds(30)))
@@ -78,6 +74,9 @@ struct RunCommand: AsyncParsableCommand {
   mutating func validate() throws {
     // A service must not move to another cluster because a person has run `context use`.
     cluster.defaultContext = .disabled
+    if config == nil, !namesBranch {
+      try refuseEnvironment("BRANCH", instead: "set CONFIGSYNC_REV, or pass --rev")
+    }
     guard (0.1...86_400).contains(interval.seconds) else {
       throw ValidationError("--interval must be between 100ms and 24h")
     }
@@ -110,7 +109,7 @@ struct RunCommand: AsyncParsableCommand {
             + "config file")
       }
       guard !arguments.requireSignatures, trust.signers.isEmpty, webhooks.isEmpty,
-        arguments.name == nil, feedback.isEmpty, listenCertFile.isEmpty, listenKeyFile.isEmpty
+        arguments.source == nil, feedback.isEmpty, listenCertFile.isEmpty, listenKeyFile.isEmpty
       else {
         throw ValidationError(
           "flags for source names, signatures, webhooks, notifications and TLS can't be used "
@@ -139,12 +138,12 @@ struct RunCommand: AsyncParsableCommand {
 
   /// A reconciler must start although the cluster is down, so only the person's refusal is an error.
   private func confirmBranch() async throws {
-    guard namesBranch, let name: String = arguments.name,
+    guard namesBranch, let name: String = arguments.source,
       let local = try? GitRepository(repository.repo)
     else {
       return
     }
-    let source = GitConfigSource(local, branch: formerRev ?? rev)
+    let source = GitConfigSource(local, branch: rev)
     let refusal: CommandFailure? = try? await cluster.withClient { [cluster] client in
       do {
         try await cluster.confirmBranch(of: source, named: name, in: client)
@@ -157,7 +156,7 @@ struct RunCommand: AsyncParsableCommand {
   private func consoleSettings() throws -> ConsoleSettings? {
     guard !console.listenConsole.isEmpty else { return nil }
     var file = try config.map(DaemonSettings.read) ?? single()
-    if config == nil { file.sources[0].name = arguments.name ?? "" }
+    if config == nil { file.sources[0].name = arguments.source ?? "" }
     return try console.settings(tls: file.tls, in: repository.mirrorFolder) { file }
   }
 
@@ -171,7 +170,7 @@ struct RunCommand: AsyncParsableCommand {
       }
       let file = try single()
       let opened = try repository.open(
-        branch: formerRev ?? rev, for: arguments, trusting: trust.signers)
+        branch: rev, for: arguments, trusting: trust.signers)
       var options: ReconcileOptions = try arguments.options()
       options.keepsBranch = !namesBranch
       var followed = FollowedSource(
@@ -179,7 +178,7 @@ struct RunCommand: AsyncParsableCommand {
         secrets: try secrets.settings(), interval: interval.duration,
         stallTimeout: stallTimeout.duration, logger: logger
       ) { opened }
-      followed.rollout = try arguments.rollout.options(of: arguments.name)
+      followed.rollout = try arguments.rollout.options(of: arguments.source)
       return try ReconcilerDaemon(
         file, [followed], mirrorFolder: repository.mirrorFolder, metricsAddress: metricsAddress,
         logger: logger)
@@ -190,15 +189,15 @@ struct RunCommand: AsyncParsableCommand {
     }
   }
 
-  private var namesBranch: Bool { formerRev ?? rev != "HEAD" }
+  private var namesBranch: Bool { rev != "HEAD" }
 
   private var metricsAddress: String? { listenMetrics.isEmpty ? nil : listenMetrics }
 
   /// Returns the settings of a single source, from the flags.
   private func single() throws -> DaemonFile {
     var file = DaemonFile()
-    var source = DaemonFile.Source(name: arguments.name ?? "default", url: repository.repo)
-    source.branch = formerRev ?? rev
+    var source = DaemonFile.Source(name: arguments.source ?? "default", url: repository.repo)
+    source.branch = rev
     source.directory = repository.path
     source.scope = try arguments.scope.scope() ?? .whole
     source.interval = interval.duration

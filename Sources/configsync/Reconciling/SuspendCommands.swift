@@ -19,10 +19,9 @@ struct OperatorOptions: ParsableArguments {
   @Option(help: "The operator's name. Default: the name in --user, or the local user name.")
   var by: String?
 
-  /// The source that CONFIGSYNC_SOURCE names. For 'server' the variable may hold a URL or a path,
-  /// which is ignored here.
+  /// The source that CONFIGSYNC_SOURCE names.
   static var environmentSource: String? {
-    environment("SOURCE").flatMap { $0.isEmpty || $0.contains("/") ? nil : $0 }
+    environment("SOURCE").flatMap { $0.isEmpty ? nil : $0 }
   }
 
   /// Returns the source that the command acts on.

@@ -10,8 +10,6 @@ import Sidecar
 struct BuildCommand: AsyncParsableCommand {
   enum Format: String, ExpressibleByArgument, CaseIterable {
     case text, json, env
-
-    init?(argument: String) { self.init(rawValue: argument == "table" ? "text" : argument) }
   }
 
   static let configuration = CommandConfiguration(

@@ -29,8 +29,6 @@ struct TestCommand: AsyncParsableCommand {
 
   enum Format: String, ExpressibleByArgument, CaseIterable {
     case text, json, junit
-
-    init?(argument: String) { self.init(rawValue: argument == "human" ? "text" : argument) }
   }
 
   private struct Outcome: Encodable {

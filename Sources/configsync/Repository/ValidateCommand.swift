@@ -24,8 +24,6 @@ struct ValidateCommand: AsyncParsableCommand {
 
   enum Format: String, ExpressibleByArgument, CaseIterable {
     case text, json, sarif, junit, github, codequality
-
-    init?(argument: String) { self.init(rawValue: argument == "human" ? "text" : argument) }
   }
 
   @OptionGroup var folder: FolderOptions

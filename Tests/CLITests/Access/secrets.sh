@@ -79,8 +79,8 @@ rm "$work/commands.log"
 says 1 'other.yaml:3:7: schema.value error' as tom status
 says 0 acme as tom log -o json
 says 0 db as tom history /app/host
-says 1 'was refused' as tom wait --revision "$(git rev-parse HEAD)"
-says 0 '' as tom wait --revision "$(git rev-parse HEAD~)" --consumers /app/ --at-least 0
+says 1 'was refused' as tom wait "$(git rev-parse HEAD)"
+says 0 '' as tom wait "$(git rev-parse HEAD~)" --consumers /app/ --at-least 0
 says 0 schema.value etcd_as tom get --prefix /.configsync/sources/
 eventually answers commits '.commits[0].findings[0].lines[0].text' 'neighbor: private-line'
 post session '{"name": "tom", "password": "pw"}'

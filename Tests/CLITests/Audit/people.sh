@@ -16,7 +16,7 @@ for count in {1..70}; do
   commit
 done
 serve
-background reconciler "$program" run --repo "file://$PWD" --branch main
+background reconciler "$program" run --repo "file://$PWD" --rev main
 eventually author_is /app/size Eve
 stop reconciler
 

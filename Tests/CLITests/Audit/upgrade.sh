@@ -24,7 +24,7 @@ for release in former configsync; do
   prints '[.[].change.subject]' '["6","3"]' "$release" history /app/k3
   prints '[.keys[].kind] | sort' '["delete","put","put"]' "$release" show "$(git rev-parse HEAD~18)"
   prints '.[0].change.subject' '"24"' "$release" blame /counter/
-  says 0 'has revision' "$release" wait --revision "$(git rev-parse HEAD~23)"
+  says 0 'has revision' "$release" wait "$(git rev-parse HEAD~23)"
   says 0 acme "$release" status
 done
 

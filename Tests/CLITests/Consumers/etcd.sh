@@ -23,4 +23,4 @@ rm -r "$work/data"
 "$("$project/Scripts/etcd35.sh" etcdctl)" snapshot restore "$work/backup" --data-dir "$work/data"
 serve_etcd --name default
 eventually grep 'size: 1' "$work/app.yaml"
-configsync wait --revision 2 --consumers /app/
+configsync wait 2 --consumers /app/

@@ -62,7 +62,7 @@ read -r first child <"$work/service.pid"
 ends exec 9 TERM
 test ! -e "/proc/$first" -a ! -e "/proc/$child"
 rm "$work/service.pid"
-eventually says 0 '0 of 0' configsync wait --revision 1 --consumers / --at-least 0
+eventually says 0 '0 of 0' configsync wait 1 --consumers / --at-least 0
 
 # With --signal the program stays, and reads a file.
 background signal env --default-signal=HUP "$program" exec --prefix /app/ --quiet-period 0 --signal HUP --env-file "$work/env" -- \

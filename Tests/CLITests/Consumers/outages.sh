@@ -16,7 +16,7 @@ for user in api plain; do
 done
 arrives() { eventually holds "$work/api.env" "SIZE='$1'"; }
 put() { configsync put /app/size "$1" -o json | jq .revision; }
-configsync wait --revision "$(put 2)" --consumers /app/
+configsync wait "$(put 2)" --consumers /app/
 arrives 2
 logs plain "can't write its consumer record"
 eventually holds "$work/plain.env" "SIZE='2'"
@@ -41,7 +41,7 @@ configsync snapshot restore "$work/backup" --data-dir "$work/data" --initial-clu
   --initial-advertise-peer-urls "http://127.0.0.1:${ports[1]}"
 serve_plain --initial-cluster-token restored
 arrives 2
-configsync wait --revision "$(put 6)" --consumers /app/
+configsync wait "$(put 6)" --consumers /app/
 arrives 6
 logs api 'resumed watching'
 stop api

@@ -31,4 +31,4 @@ stops() {
 }
 stops exec --prefix /app/ -- true
 stops lock job -- true
-stops wait --revision 1
+stops wait 1

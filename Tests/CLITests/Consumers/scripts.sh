@@ -21,8 +21,8 @@ same "$(watch -- sh -c 'echo $CONFIGSYNC_REVISION $(jq ".changes | length")' | x
 says 1 "resume with --from-revision $first" watch -- false
 says 2 'watch takes one key' watch /other/
 
-says 0 "the store has revision $first" configsync wait --revision "$first"
-says 2 'after 100ms' configsync wait --revision 999 --timeout 100ms
+says 0 "the store has revision $first" configsync wait "$first"
+says 2 'after 100ms' configsync wait 999 --timeout 100ms
 # The check holds the consumer back while the gate is closed.
 background render "$program" render --prefix /app/ --out "$work/app.json" --command-timeout 1h \
   --check "while [ -e $work/gate ]; do sleep 0.05; done"
@@ -50,8 +50,8 @@ rollout /
 removed=$(git rev-parse HEAD)
 git reset -q --hard HEAD~
 apply --accept-rewrite
-says 1 'was removed when the branch was rewritten' configsync wait --revision "$removed"
-says 0 'has later commits' configsync wait --revision "$(git rev-parse HEAD~)"
+says 1 'was removed when the branch was rewritten' configsync wait "$removed"
+says 0 'has later commits' configsync wait "$(git rev-parse HEAD~)"
 
 # `wait` may begin before the reconciler has the commit.
 echo '{' >other.yaml

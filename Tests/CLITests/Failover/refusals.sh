@@ -19,7 +19,7 @@ configsync apply --repo .
 says 0 voter configsync member list
 configsync put /large "$(seq 1000)"
 configsync endpoint status
-configsync wait --revision "$(git rev-parse HEAD)"
+configsync wait "$(git rev-parse HEAD)"
 has /app/key40 3
 stop server
 serve_plain "${members[@]}"

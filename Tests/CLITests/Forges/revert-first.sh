@@ -40,7 +40,7 @@ explanation="rolls back revision $revision ahead of waiting commits during a fre
 says 0 "$explanation" configsync log -n 1
 says 0 "$explanation" configsync blame /production/api/replicas
 says 0 Bob configsync blame /production/api/replicas
-says 0 '' configsync wait --revision HEAD
+says 0 '' configsync wait HEAD
 says 1 cache.yaml configsync status
 eventually has_status HEAD 'success: '
 restored=$(revision_of /production/api/replicas)
@@ -49,9 +49,9 @@ echo 'size: 2' >config/staging/cache.yaml && ship
 eventually says 1 rollout configsync sync
 eventually awaits_approval
 configsync rollout promote "$payments"
-says 0 '' configsync wait --revision "$payments"
+says 0 '' configsync wait "$payments"
 has /production/payments/fee 2
-says 0 '' configsync wait --revision HEAD
+says 0 '' configsync wait HEAD
 same "$(revision_of /production/api/replicas)" "$restored"
 says 0 '' configsync plan --source default --detailed-exitcode
 eventually configsync status

@@ -21,7 +21,7 @@ costs() { # LAST
   cost configsync log -n 3
   cost configsync blame /app/size
   cost configsync show "$(git rev-parse HEAD)"
-  cost configsync wait --revision "$(git rev-parse HEAD~2)"
+  cost configsync wait "$(git rev-parse HEAD~2)"
   cost configsync suspend --reason test
   cost configsync resume --reason test
   background run "$program" run --repo . --lease-ttl 0

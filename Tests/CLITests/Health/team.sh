@@ -44,7 +44,7 @@ revision=$(revision_of /.configsync/sources/acme/head)
 configsync put /unrelated 1 >/dev/null
 consume shop
 eventually says 1 'consumer shop-1 rejected' team status
-says 1 shop-1 team wait --revision HEAD --consumers /shop/
+says 1 shop-1 team wait HEAD --consumers /shop/
 says 0 /shop/needed team show HEAD
 same "$(team show HEAD~2 -o json | jq -c '[.keys[].key, .isComplete]')" '["/shop/needed","/shop/size",false]'
 says 0 Ada team log /shop/
@@ -56,7 +56,7 @@ same "$(team show HEAD~2 -o json | jq -c '[.keys[].key]')" '["/shop/needed","/sh
 
 # With the grant for a shared relay, the team is told when it fails, although its consumers' records expire.
 change shop.yaml '$ a needed: 2'
-says 0 '1 of 1 consumer' team wait --revision HEAD --consumers /shop/
+says 0 '1 of 1 consumer' team wait HEAD --consumers /shop/
 configsync auth role grant guest read --prefix /.configsync/consumers/typo/@relays/ >/dev/null
 says 0 'shared relays' team check
 configsync auth role grant guest read --prefix /.configsync/consumers/@relays/ >/dev/null
@@ -64,12 +64,12 @@ background relay "$program" relay --name zone --prefix / --record-ttl 5s --liste
 eventually says 0 '"missing"' team get /.configsync/consumers/@relays/zone
 eventually says 0 zone team status
 rm "$work/commands.log"
-says 0 '' team wait --revision HEAD --consumers /shop/
+says 0 '' team wait HEAD --consumers /shop/
 says 1 '' grep 'not checked' "$work/commands.log"
 CONFIGSYNC_ENDPOINTS=http://127.0.0.1:${ports[4]} background relayed "$program" render --prefix /shop/ --instance relayed --out "$work/relayed.json"
 rollout /shop/ --at-least 2 >/dev/null
 eventually says 0 '"name":"relayed"' etcdctl get --prefix /.configsync/consumers/shop/@recent/
 stop relay
 eventually says 1 'relay zone has stopped' team status
-eventually says 2 'relay zone' team wait --revision HEAD --consumers /shop/ --timeout 5
+eventually says 2 'relay zone' team wait HEAD --consumers /shop/ --timeout 5
 answers_for_team relays '[.relays[].presence]' '["missing"]'

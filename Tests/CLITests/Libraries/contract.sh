@@ -117,7 +117,7 @@ has_ended() { ends "job-$1" 0; }
 finishing_job() {
   each schedule
   offer batch v2
-  says 0 '' configsync wait --revision "$head" --timeout "${PATIENCE:-240}"
+  says 0 '' configsync wait "$head" --timeout "${PATIENCE:-240}"
   each eventually uses v2 job
   touch "$work/jobs.ended"
   each has_ended

@@ -100,7 +100,7 @@ harmful_commit() { # EFFECT
     restart
     eventually has_failed
   fi
-  says 1 canar configsync wait --revision "$head" --timeout "${PATIENCE:-240}"
+  says 1 canar configsync wait "$head" --timeout "${PATIENCE:-240}"
   has "${PREFIX}effect" none
   revert "$head"
   goes_live

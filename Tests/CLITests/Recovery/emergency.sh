@@ -29,7 +29,7 @@ says 1 'no key' configsync get /api/new
 same "$(revision_of /api/old)" "$(revision_of /api/password)"
 says 0 'already have the values' emergency
 says 1 'emergency rollback' configsync status
-says 1 'emergency rollback' configsync wait --revision HEAD
+says 1 'emergency rollback' configsync wait HEAD
 says 0 'incident 7' configsync log -n 1
 says 0 '[emergency rollback by' configsync blame /api/port
 says 1 'add --force' configsync resume --reason 'too early'

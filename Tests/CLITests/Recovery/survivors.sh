@@ -47,9 +47,9 @@ background watch etcdctl watch --rev 500 /app/size
 render new
 eventually saw new 1
 eventually says 0 '"instance":"direct"' etcdctl get --prefix /.configsync/consumers/app/
-says 2 'timed out' configsync wait --revision 2 --consumers /app/ --timeout 3s
+says 2 'timed out' configsync wait 2 --consumers /app/ --timeout 3s
 # On a busy machine, the first look can outlast the timeout.
-eventually says 2 'still waiting' configsync wait --revision 2 --consumers /app/ --timeout 3s
+eventually says 2 'still waiting' configsync wait 2 --consumers /app/ --timeout 3s
 
 # Neither a restart of the consumer nor a relay without a copy takes anyone back.
 stop direct
@@ -71,7 +71,7 @@ says 1 'not waiting' configsync suspend --serve-backup --reason 'too late'
 # A manual write is not the commit, whatever its revision.
 says 0 '' configsync put /app/size 9
 for name in direct relayed; do eventually saw $name '2 3 9'; done
-eventually says 2 'manual write' configsync wait --revision HEAD --consumers /app/ --timeout 3s
+eventually says 2 'manual write' configsync wait HEAD --consumers /app/ --timeout 3s
 
 restore
 says 0 '' configsync suspend --serve-backup --reason 'Git is down, too'

@@ -33,7 +33,7 @@ via zone background relayed "$program" render --prefix /app/ --instance relayed 
 rollout /app/ --at-least 2
 eventually says 0 '"name":"relayed"' etcdctl get --prefix /.configsync/consumers/app/@recent/
 vanish
-eventually says 2 zone configsync wait --revision "$(git rev-parse HEAD)" --consumers /app/ --timeout 3
+eventually says 2 zone configsync wait "$(git rev-parse HEAD)" --consumers /app/ --timeout 3
 zone
 rollout /app/ --at-least 2
 ends relayed 0 TERM

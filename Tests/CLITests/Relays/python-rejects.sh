@@ -39,7 +39,7 @@ start_watcher /production/
 sed -i 's/size: 10/size: 0/' production/api.yaml
 propose v2
 eventually record_is '"\(.failure.commit) \(.failure.signal)"' "$head rejected"
-says 1 'pool.size an integer from 1 to 1000' configsync wait --revision "$head" --timeout "${PATIENCE:-240}"
+says 1 'pool.size an integer from 1 to 1000' configsync wait "$head" --timeout "${PATIENCE:-240}"
 eventually is_clean
 eventually history_is api-1 v1 rejected v1 rejected v1
 revert "$head"

@@ -21,7 +21,7 @@ within 2 phase_is failed
 prints_nothing etcdctl get --prefix .candidate: --keys-only
 eventually is_clean
 record_is '"\(.failure.signal) \(.failure.commit)"' "rejected $head"
-says 1 'unsupported version' configsync wait --revision "$head" --timeout "${PATIENCE:-240}"
+says 1 'unsupported version' configsync wait "$head" --timeout "${PATIENCE:-240}"
 same "$(have_seen reject)" api-1
 running_are v1 api-{1..10}
 for name in api-{2..10}; do seen_is "$name" v1; done

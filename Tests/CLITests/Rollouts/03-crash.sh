@@ -22,7 +22,7 @@ fails_as() { # VERSION SIGNAL
   eventually running_are v1 api-{1..10}
   same "$(have_seen "$1")" api-1
   has /production/api/version v1
-  says 1 '' configsync wait --revision "$head" --timeout 60
+  says 1 '' configsync wait "$head" --timeout 60
   revert "$head"
   goes_live
   eventually rollout /production/api/ --at-least 10

@@ -14,7 +14,7 @@ eventually phase_is failed
 
 AUTHOR=Grace propose v2 production/web
 eventually is_held "$head"
-says 1 refused configsync wait --revision "$head" --timeout 60
+says 1 refused configsync wait "$head" --timeout 60
 has /production/web/version v1
 prints_nothing have_seen v2
 
@@ -23,7 +23,7 @@ stop daemon
 start_daemon
 propose v3 production/web
 eventually is_held "$head"
-says 1 refused configsync wait --revision "$head" --timeout 60
+says 1 refused configsync wait "$head" --timeout 60
 
 revert "$bad"
 goes_live

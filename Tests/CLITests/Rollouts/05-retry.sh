@@ -11,7 +11,7 @@ propose v2
 eventually phase_is approval
 says 1 'not held' configsync rollout retry "$head" --reason 'too early'
 configsync rollout abort "$head" --reason 'false alarm'
-says 1 '' configsync wait --revision "$head" --timeout 60
+says 1 '' configsync wait "$head" --timeout 60
 eventually seen_is api-1 'v1 v2 v1'
 prints_exactly "/.configsync/sources/acme/rejected/$head" rejections
 

@@ -25,7 +25,7 @@ goes_live "$first"
 same "$(etcdctl get /.configsync/sources/acme/rollout-failed --print-value-only |
   jq -r '[.failure.commit, .commits[].commit] | join(" ")')" "$second $first $second $third"
 eventually is_held "$third"
-says 1 refused configsync wait --revision "$third" --timeout 60
+says 1 refused configsync wait "$third" --timeout 60
 says 1 "${second:0:9}" configsync rollout status
 same "$(have_seen reject-v2)" web-1
 eventually running_are v1 web-1 web-2 db-1 db-2

@@ -18,7 +18,7 @@ goes_live
 
 eventually seen_is api-1 'v1 v2 v1'
 same "$(have_seen v2)" api-1
-says 1 refused configsync wait --revision "$staged" --timeout 60
+says 1 refused configsync wait "$staged" --timeout 60
 says 0 superseded etcdctl get "/.configsync/sources/acme/rejected/$staged"
 has /staging/note between
 eventually is_clean

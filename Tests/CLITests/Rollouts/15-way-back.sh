@@ -41,6 +41,6 @@ configsync rollback "$promoted" --with-waiting
 goes_live "$(git rev-parse HEAD)"
 has /production/api/version v1
 has /production/web/version v1
-says 1 refused configsync wait --revision "$waiting" --timeout 60
+says 1 refused configsync wait "$waiting" --timeout 60
 says 0 superseded etcdctl get "/.configsync/sources/acme/rejected/$waiting"
 eventually is_clean

@@ -30,7 +30,7 @@ for round in {1..12}; do
   if ((code == 0)); then
     outcomes+=(aborted)
     delay=$((delay * 2 + 1))
-    says 1 race configsync wait --revision "$head" --timeout 30
+    says 1 race configsync wait "$head" --timeout 30
     same "$(exists commits) $(exists rejected)" '0 1'
   else
     outcomes+=(promoted)

@@ -31,7 +31,7 @@ background prometheus "$("$project/Scripts/prometheus.sh")/prometheus" --config.
 eventually labels_are source configsync_rollout_step acme
 
 propose v2
-configsync wait --revision "$head" 2>/dev/null >&2
+configsync wait "$head" 2>/dev/null >&2
 labels_are source 'max_over_time(configsync_rollout_step[1h]) == 2' acme
 labels_are cause 'max_over_time(configsync_health_problems[1h]) > 0' ''
 # MetricsMissing is pending until the first scrape, and BackupMissing for 50 hours.

@@ -19,7 +19,7 @@ eventually reaches approval
 says 0 'awaiting approval at step 1 of 1' configsync rollout status
 says 0 'aborted the rollout' configsync rollout abort "${head:0:9}" -m 'too slow' --by bob
 says 1 'aborted by bob): too slow' configsync rollout status
-says 1 'too slow' configsync wait --revision "$head"
+says 1 'too slow' configsync wait "$head"
 says 1 'not awaiting approval' configsync rollout promote "$head"
 is_clean
 same "$(etcdctl get /production/api/version --print-value-only)" v1

@@ -45,13 +45,13 @@ says 0 '' configsync rollout abort "$staged" --source acme --reason 'too slow'
 switch true
 propose v1 web
 eventually has /switches/checkout/enabled true
-eventually says 1 refused configsync wait --revision "$head" --timeout 5
-says 0 '' configsync wait --revision "$head" --source switches
+eventually says 1 refused configsync wait "$head" --timeout 5
+says 0 '' configsync wait "$head" --source switches
 
 # The rollback leaves the switch alone.
 says 0 'Revert' configsync rollback --path services "$staged"
 head=$(git rev-parse HEAD)
-eventually configsync wait --revision "$head" --source acme --timeout 5
+eventually configsync wait "$head" --source acme --timeout 5
 has /production/web/version v1
 has /switches/checkout/enabled true
 eventually running_are v1 api-{1..3}

@@ -81,7 +81,7 @@ start_daemon() { # [NAME [FLAG...]]
 
 # Waits until a commit, by default $head, is live.
 # shellcheck disable=SC2120 # Scenarios pass a commit.
-goes_live() { eventually configsync wait --revision "${1:-$head}" --timeout 5 >/dev/null; }
+goes_live() { eventually configsync wait "${1:-$head}" --timeout 5 >/dev/null; }
 
 # Instances. SERVICE-N has the Nth lowest draw of its service, so api-1 is the first canary.
 #
@@ -157,7 +157,7 @@ start_instance() { # SERVICE-N [FLAG...]
 start_instances() { # SERVICE COUNT [FLAG...]
   local number
   for number in $(seq "$2"); do start_instance "$1-$number" "${@:3}"; done
-  eventually configsync wait --revision "$head" --timeout 5 --consumers "${PREFIX:-/production/$1/}" --at-least "$2"
+  eventually configsync wait "$head" --timeout 5 --consumers "${PREFIX:-/production/$1/}" --at-least "$2"
 }
 
 # Sends a signal to an instance, waits for its end, and does not restart it.

@@ -29,7 +29,7 @@ eventually status_is '[.phase, .commits, .step, .steps, .prefixes[0].accepted]' 
 says 0 'step 1 of 1: 1 of 1 instance' configsync rollout status
 says 0 'rolling out' configsync status
 says 1 'was not applied: it is staged' configsync sync
-says 2 'timed out' configsync wait --revision "$head" --timeout 1
+says 2 'timed out' configsync wait "$head" --timeout 1
 says 1 'not awaiting approval: step 1 of 1' configsync rollout promote "${head:0:9}"
 eventually exports 'configsync_rollout_phase{source="acme",phase="baking"} 1'
 exports 'configsync_health_problems{source="acme",cause="rollout_stalled"} 0'
@@ -40,7 +40,7 @@ eventually is_clean
 says 1 'aborted by bob): too slow' configsync rollout status
 says 1 'rollout failed' configsync status
 says 1 'aborted by bob' configsync check
-says 1 'too slow' configsync wait --revision "$head"
+says 1 'too slow' configsync wait "$head"
 says 1 'is not staged' configsync rollout abort "$head" -m again
 eventually exports 'configsync_health_problems{source="acme",cause="rollout_failed"} 1'
 has /production/api/version v1
