@@ -70,7 +70,6 @@ TOOLS: dict[str, Probe] = {
     "newest-node": installed("node/bin/node"),
     "node-tools": installed("node-tools/ready"),
     "prometheus": installed("prometheus/usr/bin/promtool"),
-    "release-0.13": lambda: bool(os.environ.get("RELEASE_0_13")),
     "release-binary": lambda: Path(os.environ.get("TESTED_PROGRAM", "")).parent == ROOT / "dist",
     "swift-probe": (ROOT / ".build/debug/swift-probe").exists,
 }

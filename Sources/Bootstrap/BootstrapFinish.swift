@@ -15,7 +15,7 @@ package struct BootstrapFinish: Sendable {
   private static let pollInterval: Duration = .seconds(1)
   /// Time after which the reason for waiting is shown. A normal start takes less.
   private static let quietPeriod: Duration = .seconds(10)
-  /// The package's timer fires up to a day after the next midnight in 0.11.0.
+  /// The time for two runs of the package's daily timer, each with its random delay.
   private static let firstBackup: Duration = .seconds(50 * 3600)
   /// Problems that have nothing to do with the setup, and so don't fail it.
   private static let unrelated: Set<HealthProblem.Cause> = [

@@ -35,22 +35,4 @@ struct SourceScopeTests {
     #expect(result.diagnostics.map(\.span.start.line) == [3])
   }
 
-  /// A reconciler of 0.13.0 continues only if the record's `directory` is its own.
-  @Test(arguments: [
-    SourceScope(only: KeyFilter(stored: ["/staging/"])), SourceScope(ignoresAccess: true),
-  ])
-  func noReconcilerCanHaveTheStoredDirectory(scope: SourceScope) throws {
-    struct ReleasedRecord: Decodable { let directory: String }
-    let person = CommitFacts.Person(name: "n", email: "e", secondsSince1970: 0, offsetMinutes: 0)
-    var record = CommitRecord(
-      facts: CommitFacts(
-        commit: try #require(CommitID(String(repeating: "a", count: 40))), parents: [], tree: "t",
-        author: person, committer: person, subject: "s"),
-      prefix: "/", counts: .init(keys: 1, puts: 1, deletes: 0))
-    record.scope = scope
-    let bytes: [UInt8] = try ReservedKeys.encode(record)
-    let released = try JSONDecoder().decode(ReleasedRecord.self, from: Data(bytes))
-    #expect(SourceDirectory(released.directory) == nil)
-    #expect(try ReservedKeys.decode(CommitRecord.self, from: bytes) == record)
-  }
-}
+  /// A reconciler of 0.13.0 continues only if the record's `directory` is its own.}

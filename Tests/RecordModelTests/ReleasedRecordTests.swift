@@ -101,13 +101,15 @@ struct ReleasedRecordTests {
     let person: String = #"{"email":"e","name":"n","time":"t"}"#
     let json: String = """
       {"author":\(person),"changesScope":true,\(commit),"committer":\(person),
-      "counts":{"deletes":0,"keys":2,"puts":0},"declaredPrefix":"/",
-      "directory":"/ (this source needs configsync 0.14.0 or later)","ignoresAccess":true,
+      "counts":{"deletes":0,"keys":2,"puts":0},"declaredPrefix":"/","ignoresAccess":true,
       "only":["/a/b/","/a/c/"],"parents":[],"prefix":"/a","released":["/d/"],"signer":null,
       "sourceDirectory":"teams/one","subject":"s","tree":"t","unmatched":["/a/c/"]}
       """
     let record: CommitRecord = try pin(CommitRecord.self, json)
     #expect(record.directory == "teams/one")
+    let field: String = #"{"directory":"/ (this source needs configsync 0.14.0 or later)","#
+    let stored: [UInt8] = Array((field + json.dropFirst()).utf8)
+    #expect(try ReservedKeys.decode(CommitRecord.self, from: stored) == record)
     #expect(
       try record.scope == SourceScope(only: KeyFilter(["/a/b", "/a/c"]), ignoresAccess: true))
   }

@@ -165,6 +165,5 @@ struct RosterTests {
     let alone: Roster = try #require(Roster.all(in: items, consumers: []).first)
     #expect(alone.silent.map(\.name) == ["host"] && alone.hasCompleted(ProgramTag(rawValue: 7)))
     #expect(alone.key(of: alone.silent[0])?.hasSuffix("@recent/12") == true)
-    #expect(Roster.all(in: items, consumers: [Self.record("host:9")]).first?.silent.isEmpty == true)
   }
 }

@@ -53,7 +53,6 @@ extension BootstrapDirectory {
       hosts: state.machines.map(\.address))
     state.restores = earlier.suffix(Self.restoreLimit - 1) + [restore]
     state.formerHosts = nil
-    state.version = max(state.version, BootstrapState.environmentVersion)
   }
 
   /// - Throws: `OperationError` for the snapshot of another cluster, and in a copy of a cluster's directory.

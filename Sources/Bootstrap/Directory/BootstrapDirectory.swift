@@ -109,8 +109,8 @@ package final class BootstrapDirectory: Sendable {
   func loadState() throws -> BootstrapState {
     let file: String = path(BootstrapDirectory.stateName)
     guard let data: Data = FileManager.default.contents(atPath: file),
-      let state: BootstrapState = try? JSONDecoder().decode(BootstrapState.self, from: data),
-      (BootstrapState.firstVersion...BootstrapState.issuerVersion).contains(state.version),
+      var state: BootstrapState = try? JSONDecoder().decode(BootstrapState.self, from: data),
+      (1...BootstrapState.currentVersion).contains(state.version),
       (try? BootstrapHost.list(
         state.hosts.map { "\($0.name)=\($0.address)" }.joined(separator: ",")))
         == state.hosts
@@ -118,6 +118,7 @@ package final class BootstrapDirectory: Sendable {
       throw OperationError(
         .unknown, "'\(file)' is unreadable, corrupt, or from a later version. Nothing was changed")
     }
+    state.version = BootstrapState.currentVersion
     return state
   }
 

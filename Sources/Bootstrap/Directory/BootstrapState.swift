@@ -36,15 +36,12 @@ struct BootstrapState: Codable, Hashable, Sendable {
     static let relayMetrics: Int = 2392
   }
 
-  static let firstVersion: Int = 1
-  /// The version of a state with `only`, `secretRepository`, `sealTo`, `githubAppID` or `restores`, which 0.13.0 would drop.
-  static let environmentVersion: Int = 2
-  /// The version of a state with `issuerFiles`, which 0.14.0 would drop.
-  static let issuerVersion: Int = 3
+  /// The version that is written. Earlier ones only lack fields.
+  static let currentVersion: Int = 3
   static let consoleUser: String = "operator"
   static let settingsDirectory: String = "/etc/configsync"
 
-  var version: Int = BootstrapState.firstVersion
+  var version: Int = BootstrapState.currentVersion
   var phase: Phase = .generating
   var name: String
   /// The cluster's token. It tells apart clusters with the same name and hosts.

@@ -87,7 +87,6 @@ struct BootstrapCredentials {
     if appID != nil {
       _ = try GitHubApp.repository(at: state.repository)
       state.credentialFiles["passwordFile"] = nil
-      state.version = max(state.version, BootstrapState.environmentVersion)
     } else if given.contains(where: { $0.file.field == "passwordFile" }) {
       state.credentialFiles[Self.appField] = nil
     }

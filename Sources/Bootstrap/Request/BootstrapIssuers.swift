@@ -74,7 +74,6 @@ struct BootstrapIssuers {
     }
     state.issuerFiles = files.isEmpty ? nil : hashes
     guard state.hasIssuers else { return }
-    state.version = BootstrapState.issuerVersion
     // Tokens get their roles from access.yaml, which may not exist yet.
     state.reconcilerIsRoot = true
   }

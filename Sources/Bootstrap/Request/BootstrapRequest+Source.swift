@@ -25,9 +25,6 @@ extension BootstrapRequest {
         "--only requires --seal-to, with the public key file of this cluster's secrets, such as staging.pub"
       )
     }
-    if ownName != nil || state.sealTo != nil {
-      state.version = max(state.version, BootstrapState.environmentVersion)
-    }
   }
 }
 

@@ -3,7 +3,7 @@ import TextCoding
 
 extension ConfigClient {
   /// Runs a request, and adds the user and the keys to a permission error that doesn't name them.
-  /// etcd and older members send no explanation.
+  /// etcd sends no explanation.
   ///
   /// - Parameter verb: `read`, `write`, `delete` or `watch`.
   func namingDenial<Value>(

@@ -41,8 +41,7 @@ extension ConfigClient {
         origin.stalePrefixes = response.stalePrefixes
         origin.secretsEpoch = response.secretsEpoch
         return origin
-      } catch let error as RPCError where [.unimplemented, .permissionDenied].contains(error.code) {
-        // A relay of 0.11.0 denies the call to a client with only a certificate.
+      } catch let error as RPCError where error.code == .unimplemented {
         return nil
       }
     }

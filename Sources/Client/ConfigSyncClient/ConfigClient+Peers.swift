@@ -24,7 +24,7 @@ extension ConfigClient {
     }
   }
 
-  /// Asks one member for the status of all that it reaches. Returns none from etcd and from release 0.14.0.
+  /// Asks one member for the status of all that it reaches. Returns none from etcd.
   package func peers() async throws -> [ClientPeer] {
     try await repeatable { [self] connection in
       do {

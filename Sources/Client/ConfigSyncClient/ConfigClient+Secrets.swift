@@ -30,7 +30,7 @@ public struct ClientKeyring: Hashable, Sendable {
   public var sources: [String]
   /// True if the member has the data keys, as it does for some time after the master key has failed.
   public var isOpen: Bool
-  /// The state of each of the member's master keys; empty from release 50f4c3f, and during an alarm.
+  /// The state of each of the member's master keys; empty during an alarm.
   package var wrappings: [Wrapping]
 
   /// The state of the data key's wrapping for one master key.

@@ -21,7 +21,7 @@ package struct ClientSignIn: Sendable {
 }
 
 extension ConfigClient {
-  /// Returns nil if the server is etcd, or a member of release 0.10.
+  /// Returns nil if the server is etcd.
   package func signIn() async throws -> ClientSignIn? {
     try await send(policy: .localRead) { [self] connection in
       let response: Configsync_V1_LoginResponse

@@ -40,6 +40,6 @@ package struct MarkDenialRecord: Hashable, Sendable, Codable {
     self.since = since
   }
 
-  /// Returns the key of a source's record. It is no `RecordKey`, so earlier releases skip it.
+  /// Returns the key of a source's record. It is no `RecordKey`.
   package static func key(of source: String) -> String { ReservedKeys.source(source) + "marks" }
 }

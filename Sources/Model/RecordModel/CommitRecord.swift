@@ -127,10 +127,6 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     undoes?.isEmpty == false || reverts != nil || discardsAfter != nil
   }
 
-  /// The stored `directory` of a source with a scope. No directory can have this name, so a reconciler of 0.13.0
-  /// stops, instead of ignoring the scope.
-  private static let scopedDirectory: String = "/ (this source needs configsync 0.14.0 or later)"
-
   public init(
     facts: CommitFacts, appliedAt: String? = nil, prefix: String, signer: String? = nil,
     freezeOverride: Override? = nil,
@@ -260,7 +256,6 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     try container.encodeIfPresent(branch, forKey: .branch)
     try container.encodeIfPresent(
       directory, forKey: scope == .whole ? .directory : .sourceDirectory)
-    if scope != .whole { try container.encode(Self.scopedDirectory, forKey: .directory) }
     try container.encodeIfPresent(declaredPrefix, forKey: .declaredPrefix)
     if !unmatched.isEmpty { try container.encode(unmatched, forKey: .unmatched) }
     if !released.isEmpty { try container.encode(released, forKey: .released) }

@@ -1,4 +1,4 @@
-/// The meaning of a record's flags. They are stored as optional Booleans, which earlier releases read.
+/// The meaning of a record's flags. They are stored as optional Booleans.
 extension ConsumerRecord {
   /// The part that an instance plays. If several flags are set, the first case that applies holds.
   package enum Standing: Hashable, Sendable {

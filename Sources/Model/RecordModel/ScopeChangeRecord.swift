@@ -9,8 +9,8 @@ package struct ScopeChangeRecord: Hashable, Sendable, Codable {
     self.since = since
   }
 
-  /// Returns the key of a source's record. It has the form of a rejection of Git's null commit: a reconciler of
-  /// 0.13.0 can't decode that, and so stops instead of publishing keys outside the scope.
+  /// Returns the key of a source's record. It has the form of a rejection of Git's null commit, because
+  /// stored records do.
   package static func key(of source: String) -> String {
     ReservedKeys.rejections(of: source) + item
   }

@@ -11,7 +11,7 @@ package struct InstanceTraits: Sendable {
   package var certificateExpiry: String?
   /// The name `HOST:PID` of the process that has started it, or its own if it has no parent; nil if it doesn't say.
   package var parent: String?
-  /// Nil except in a sign-off, and for a library of 0.13.0.
+  /// Nil except in a sign-off.
   package var outcome: ConsumerRecord.Outcome?
   /// True in the sign-off of a worker that has timed out, has exceeded a memory limit, or had an unfinished task.
   package var isUnhealthy: Bool = false

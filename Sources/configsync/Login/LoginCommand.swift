@@ -194,13 +194,11 @@ struct LoginCommand: AsyncParsableCommand {
     let source: TokenSource = TokenSource(cluster: id) { _ in .success((token.text, .distantFuture))
     }
     let credentials: ClientCredentials = ClientCredentials(user: "", source: source)
-    // A member of release 0.10 accepts the token, but can't say whose it is.
-    guard
-      let seen: ClientSignIn = try await withClient(
-        credentials: credentials, { try await $0.signIn() })
-    else { return token.subject ?? "" }
-    guard let user: String = seen.user else {
-      let reason: String = printableLine(seen.refusal ?? "it names no user")
+    let seen: ClientSignIn? = try await withClient(credentials: credentials) {
+      try await $0.signIn()
+    }
+    guard let user: String = seen?.user else {
+      let reason: String = printableLine(seen?.refusal ?? "it names no user")
       throw CommandFailure(.no, "login failed: the cluster rejected the issuer's token: \(reason)")
     }
     return user

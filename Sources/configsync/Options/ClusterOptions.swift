@@ -255,15 +255,7 @@ struct ClusterOptions: ParsableArguments {
     } catch {
       let own = tls.certificateFile.isEmpty ? nil : try? TLSIdentity(tls).own
       let user = credentials?.tokenFile == nil ? credentials?.user : nil
-      var failure = CommandFailure(error, user: user, certified: own?.user(byCommonName: false))
-      // Older members don't explain why a certificate names no user.
-      if let error = error as? ClientError, error.cause == .unauthenticated, error.detail == nil,
-        credentials == nil, let own, own.user(byCommonName: false) == nil
-      {
-        failure.description +=
-          ". A certificate without exactly one URI SAN identifies a user only if the members run with --client-cert-user cn"
-      }
-      throw failure
+      throw CommandFailure(error, user: user, certified: own?.user(byCommonName: false))
     }
   }
 }

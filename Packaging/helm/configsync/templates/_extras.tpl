@@ -48,8 +48,9 @@ kind: ServiceAccount
 metadata:
   name: {{ include "serviceAccountName" (rest .) | quote }}
   namespace: {{ (first .).Release.Namespace | quote }}
-  {{- /* The pods still name it after a rollback to a chart before 0.15.0. */}}
-  annotations: {{ merge (dict "helm.sh/resource-policy" "keep") ($account.annotations | default dict) | toJson }}
+  {{- with $account.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 automountServiceAccountToken: {{ $account.automountServiceAccountToken | default false }}
 {{- else if $account.annotations }}
 {{- fail "serviceAccount.annotations requires serviceAccount.create: the chart can't annotate an existing account" }}

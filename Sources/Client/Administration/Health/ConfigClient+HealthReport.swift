@@ -7,7 +7,7 @@ extension ConfigClient {
   /// Returns the health report for some sources, with the consumers, relays and backups that this
   /// user may read. The rest is listed as unchecked.
   ///
-  /// - Parameter user: the caller's name, with which etcd and earlier releases list its roles.
+  /// - Parameter user: the caller's name, with which etcd lists its roles.
   package func healthReport(
     of cluster: ClusterHealth, sources: [SourceStatus], user: String?,
     consistency: ClientConsistency, now: Int64
@@ -97,7 +97,7 @@ extension ConfigClient {
 
   /// Returns the ranges that the caller's roles let it read, with or without secrets, sorted.
   ///
-  /// - Parameter user: the caller's name, which etcd and earlier releases need.
+  /// - Parameter user: the caller's name, which etcd needs.
   package func readableRanges(user: String?) async throws -> [KeySpan] {
     var held: [String]? = try await unlessDenied { try await roles(of: "configsync:self") }
     if held == nil, let user { held = try await unlessDenied { try await roles(of: user) } }

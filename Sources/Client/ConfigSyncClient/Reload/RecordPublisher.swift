@@ -186,7 +186,6 @@ final class RecordPublisher: Sendable {
       ? publication.marker?.markers(of: publication.record.instance) ?? [] : []
     {
       marker.crashed = [lease]
-      marker.program = settings.programTag
       marker.crashes = records.prefix(1).map { TrialMarker.Crash(id: lease, of: $0) }
       transaction.puts.append(
         (

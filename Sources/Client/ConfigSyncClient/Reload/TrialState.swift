@@ -111,7 +111,7 @@ struct TrialState: Sendable {
     var record: ConsumerRecord = live
     // Until the first reading the instance counts as a possible canary, so that a rollout waits for it.
     let isDenied: Bool = reading.map { $0.staged?.prefixes.isEmpty != false } ?? false
-    record.canary = isDenied || isSkipped ? nil : canary?.profile
+    record.canary = isDenied ? nil : canary?.profile
     record.candidate = canary?.report
     record.startedOn = startedOn?.commit
     if isPostponed, record.candidate?.verdict == .accepted { record.candidate?.verdict = .pending }
@@ -119,14 +119,6 @@ struct TrialState: Sendable {
       record: record, reported: canary?.trial?.prefixes ?? [],
       marker: live.standing == .stopping ? nil : canary?.marker,
       fence: markerFence)
-  }
-
-  /// True if a selection leaves the instance out as a visitor. A relay of 0.13.0 drops the note about its terminal, so
-  /// only a record without a profile keeps the reconciler from waiting for it.
-  private var isSkipped: Bool {
-    guard let canary, canary.trial == nil else { return false }
-    return reading?.staged?.prefixes.contains { $0.selection?.skips(canary.profile) == true }
-      == true
   }
 
   /// The condition for writing the markers; nil if their selection is gone.

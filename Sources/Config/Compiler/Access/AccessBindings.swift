@@ -18,9 +18,6 @@ extension EditableFile {
       return self
     }
     let added: ConfigValue = value(.string(identity))
-    if let unfolded: EditableFile = unfolding(bindings) {
-      return try unfolded.binding(identity, to: role)
-    }
     let inBlockStyle: Int? = own.first { members($0).first.map(hasOwnLine) == true }
     guard let index: Int = inBlockStyle else {
       let new: ConfigValue = value(
@@ -47,17 +44,6 @@ extension EditableFile {
   private func hasOwnLine(_ identity: ConfigValue) -> Bool {
     let line: String? = textLines.dropFirst(max(0, Int(identity.span.start.line) - 1)).first
     return line?.prefixMatch(of: /\s*-\s/) != nil && line?.contains("identities") == false
-  }
-
-  /// Gives each binding its own line; nil unless they are all on one, as release 0.14.0 wrote them.
-  private func unfolding(_ bindings: [ConfigValue]) -> EditableFile? {
-    var lines: [String] = textLines
-    guard !bindings.isEmpty, let all: ConfigValue = root["bindings"],
-      let start: Int = lines.firstIndex(where: { $0.wholeMatch(of: /bindings: *\[.*\]\s*/) != nil })
-    else { return nil }
-    let items: [String] = lines[start].matches(of: /\{[^{}]*\}/).map { "  - " + $0.output }
-    lines.replaceSubrange(start...start, with: ["bindings:"] + items)
-    return file(of: lines, ifBindingsAre: all)
   }
 
   /// Returns the place of a name in sorted order. Git can merge two additions unless they are in the same place.

@@ -36,7 +36,7 @@ struct AppliedAccess: Sendable {
     guard let whole else { return }
     var current: AccessPolicy = try StoredRecord(whole).decodedValue()
     base = current
-    // Earlier releases only write the whole policy, which then supersedes the changes.
+    // A stored policy that is newer than the changes supersedes them.
     if let changes, changes.modRevision >= whole.modRevision {
       let found: Changes = try StoredRecord(changes).decodedValue()
       for role in found.removed + found.replaced.roles.keys {

@@ -19,7 +19,7 @@ extension CommitJudge {
   ///
   /// - Returns: nil if the values don't confirm the claim.
   func isolate(_ claim: RevertClaim, on base: LiveFiles) async throws -> IsolatedRevert? {
-    // Earlier releases can't rebuild a merge by key, so it comes last.
+    // A merge by line gives the files that Git would, so a merge by key comes last.
     if let revert: IsolatedRevert = try await isolate(claim, on: base, mergingByKey: nil) {
       return revert
     }

@@ -1,5 +1,5 @@
 // A read permission on `.nosecrets:` followed by a range lets a role read that range with its
-// encrypted values masked. Commands are never checked against it, and to etcd or an earlier release
+// encrypted values masked. Commands are never checked against it, and to etcd
 // it is a permission on keys that don't exist. So a route that does not mask values refuses the role.
 
 extension Permission {

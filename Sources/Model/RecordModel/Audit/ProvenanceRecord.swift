@@ -23,7 +23,7 @@ extension ProvenanceRecord {
 
 extension ReservedKeys {
   /// Returns the prefix of the credits that were found after a revision was written. Each key holds a list of
-  /// them, and `0` is written last. They have no `RecordKey`, so earlier releases skip them.
+  /// them, and `0` is written last. They have no `RecordKey`.
   package static func credits(at revision: Int64, of name: String) -> String {
     source(name) + "authors/\(revision)/"
   }

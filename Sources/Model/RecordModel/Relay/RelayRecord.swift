@@ -22,7 +22,7 @@ package struct RelayRecord: Hashable, Sendable, Codable {
   package var consumers: Int = 0
   /// The time for which it may have missed changes; 0 if it is in sync.
   package var lagSeconds: Int = 0
-  /// Nil for a relay without a registration: a sidecar, which ends with its service, or one of 1a9946b.
+  /// Nil for a relay without a registration: a sidecar, which ends with its service.
   package var presence: Presence?
   /// The earlier expiry of its listener's and its client's certificate, in the format of RFC 3339.
   package var certificateExpiry: String?

@@ -6,8 +6,8 @@ package struct CanaryProfile: Hashable, Sendable, Codable {
   package var labels: [String: String]
   /// The lifetime of the record's lease. A crash can stay unnoticed for this long.
   package var leaseSeconds: Int
-  /// Nil for a consumer of 1a9946b, which only a threshold can select.
-  package var readsLists: Bool? = true
+  /// Written only for the rolling upgrade: without it, the previous release's reconciler chooses no representative.
+  private var readsLists: Bool? = true
   /// See `ConsumerRecord.isInTerminal`.
   package var isInTerminal: Bool?
 
@@ -97,7 +97,7 @@ package struct TrialMarker: Hashable, Sendable, Codable {
     package let id: Int64?
     package let name: String
     package let hasCrashed: Bool
-    /// Nil for a silent canary, and in a marker that a relay of 0.13.0 has written.
+    /// Nil for a silent canary.
     package let crash: Crash?
   }
 
@@ -114,8 +114,6 @@ package struct TrialMarker: Hashable, Sendable, Codable {
   /// The canaries that have reported a crash; nil if the writer can't tell a crash from silence.
   package var crashed: [Int64]? = []
   package var crashes: [Crash]?
-  /// The program that has crashed, in the marker of a single instance. 0.13.0 knows this instead of `crashes`.
-  package var program: ProgramTag?
 
   package init(instance: String, prefix: String, of selection: Selection) {
     self.instance = instance
@@ -137,9 +135,7 @@ package struct TrialMarker: Hashable, Sendable, Codable {
   /// Returns the same canaries, each with whether it is known to have crashed.
   package func losses(hasRecord: Bool, running: Set<Int64>?) -> [Loss] {
     guard let canaries else {
-      var record = ConsumerRecord(instance: instance, prefix: prefix)
-      record.program = program
-      let crash: Crash? = crashes?.first ?? program.map { _ in Crash(id: 0, of: record) }
+      let crash: Crash? = crashes?.first
       return hasRecord
         ? [] : [Loss(id: nil, name: instance, hasCrashed: crashed?.isEmpty != true, crash: crash)]
     }

@@ -71,7 +71,7 @@ extension RejectionRecord {
 }
 
 extension ReservedKeys {
-  /// Returns the prefix of a commit's `RolloutEvent` records. They have no `RecordKey`, so earlier releases skip them.
+  /// Returns the prefix of a commit's `RolloutEvent` records. They have no `RecordKey`.
   package static func events(of commit: CommitID, in name: String) -> String {
     source(name) + "events/\(commit)/"
   }

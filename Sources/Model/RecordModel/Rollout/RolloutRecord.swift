@@ -261,7 +261,7 @@ package struct PlannedRollout: Hashable, Sendable, Codable {
 }
 
 extension ReservedKeys {
-  /// Returns the key of a source's `RolloutRecord`. It is no `RecordKey`, so earlier releases skip it.
+  /// Returns the key of a source's `RolloutRecord`. It is no `RecordKey`.
   package static func rollout(of name: String) -> String { source(name) + "rollout" }
 
   /// Returns the key that keeps a failed `RolloutRecord` from the start of the next rollout until its hold ends.

@@ -36,8 +36,6 @@ package struct RecentInstance: Hashable, Sendable, Codable {
   package let prefix: String
   package let program: ProgramTag?
   package let programName: String?
-  /// True if a consumer of 0.12.0 has removed the process ID from `name`.
-  let isHostName: Bool?
   /// True if the process has an ID, so that its slot depends on its program too.
   package let isIdentified: Bool?
   /// The `ConsumerRecord.sharedName` of a process that has acknowledged the last version that it got. It is then not
@@ -68,7 +66,6 @@ package struct RecentInstance: Hashable, Sendable, Codable {
     program = record.program
     programName = record.programName
     isInTerminal = record.isInTerminal
-    isHostName = nil
     isIdentified = record.process == nil ? nil : true
     isJob = record.isJob
     self.since = since

@@ -64,7 +64,7 @@ extension Roster {
     }
     let firstFailure: Int64 = max(entry.item.createRevision, onset?.item.createRevision ?? 0)
     var record = ConsumerRecord(instance: instance.name, prefix: prefix)
-    // An entry of 0.12.0 doesn't name its keys.
+    // An entry for a failure on a candidate has no position.
     record.accepted =
       instance.position
       ?? .init(revision: isOnCandidate ? .max - 1 : entry.item.modRevision, keys: 0, since: "")

@@ -59,13 +59,11 @@ package struct Roster: Sendable {
       entry.state == .running && !names.contains(entry.qualifiedName)
         && entry.idleIn.map { instances.contains(InstanceName($0, program: entry.program)) } != true
         && !(hasUnnamed && entry.relay != nil)
-        && !(entry.isHostName == true
-          && records.contains { $0.stableName == entry.name && $0.program == entry.program })
     }
     failures = entries.compactMap(failure)
   }
 
-  /// Returns the key of an entry. Those of 0.12.0 are in other slots than their names have now.
+  /// Returns the key under which an entry is stored.
   package func key(of instance: RecentInstance) -> String? {
     entries.first { $0.instance == instance }.map { String(decoding: $0.item.key, as: UTF8.self) }
   }

@@ -209,8 +209,8 @@ package struct SourceStatus: Sendable {
   /// The name of the active reconciler; nil if there is none.
   package var reconciler: String? {
     if let activeReconciler { return activeReconciler.instance }
-    // Earlier releases only hold the lease. The registered reconciler is gone once its presence record
-    // is, even if a long `--lease-ttl` keeps its lease.
+    // A standby that takes over holds the lease before its presence record says so. The registered reconciler
+    // is gone once its presence record is, even if a long `--lease-ttl` keeps its lease.
     return leaseHolder == registration?.instance ? nil : leaseHolder
   }
 

@@ -54,11 +54,9 @@ struct UncertifiedCallers: UncertifiedGate {
       throw Self.denial.with(detail: UncertifiedCalls.isLockedOut + ", or has lost its roles")
     }
     try permit.checkCaller()
-    // Neither etcd nor 0.14.0 says this, so in front of those, certificates stay required.
+    // etcd never says this, so in front of it, certificates stay required.
     guard permit.response.caller.byIssuer else {
-      throw Self.denial.with(
-        detail: UncertifiedCalls.needsIssuer
-          + ", and only if the relay follows members newer than 0.14.0")
+      throw Self.denial.with(detail: UncertifiedCalls.needsIssuer)
     }
     guard permit.response.hasRole_p else {
       throw GRPCStatus(AuthError.permissionDenied).with(detail: UncertifiedCalls.needsRole)

@@ -12,7 +12,7 @@ struct Upstream: Sendable {
   enum Kind: Sendable {
     /// A member or a relay that has the method `Rights`.
     case current
-    /// etcd, or a member of an earlier release.
+    /// etcd.
     case plain
   }
 
@@ -56,7 +56,6 @@ struct Upstream: Sendable {
   /// - Throws: `Failure` for an etcd whose progress notifications can overtake events.
   func identify() async throws -> Kind {
     if try await implements("/configsync.v1.Configuration/Rights") { return .current }
-    if try await implements("/configsync.v1.Configuration/Authors") { return .plain }
     let status: Etcdserverpb_StatusResponse
     do {
       status = try await call("/etcdserverpb.Maintenance/Status", Etcdserverpb_StatusRequest())

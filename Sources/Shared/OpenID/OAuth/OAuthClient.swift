@@ -79,7 +79,7 @@ package final class OAuthClient: Sendable {
     }
   }
 
-  /// The form comes first unless the issuer rules it out, because releases up to 0.10 used only that.
+  /// The form comes first unless the issuer rules it out, because it needs no escaping of the secret, on which issuers disagree.
   private func preferredMethod(_ discovery: Discovery) -> AuthMethod {
     guard authMethod == .auto else { return authMethod }
     let offered: [String] = discovery.tokenEndpointAuthMethods ?? []

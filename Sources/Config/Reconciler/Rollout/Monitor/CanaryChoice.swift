@@ -57,7 +57,7 @@ struct CanaryChoice {
     _ services: [[CanaryCensus.Instance]], among draws: Set<Draw>, after previous: Selection.Entry?
   ) {
     let chosen: [Draw] = services.compactMap { instances in
-      let eligible: [Draw] = instances.filter { $0.profile?.readsLists == true }.draws.filter(
+      let eligible: [Draw] = instances.draws.filter(
         draws.contains)
       let hasCanary: Bool = instances.contains { $0.isSelected(by: entry) }
       return previous?.representatives?.first(where: eligible.contains)
@@ -74,7 +74,6 @@ struct CanaryChoice {
     _ percent: Double, of draws: Set<Draw>, running: [Draw], after previous: Selection.Entry?
   ) {
     let wanted: Int = max(1, CanaryCensus.share(percent, of: draws.count, rounded: .up))
-    // A consumer of 1a9946b ignores `kept`, stops reporting, and is then replaced.
     var kept: Set<Draw> = draws.intersection(running).intersection(previous?.kept ?? [])
     let current: Set<Draw> = draws.filter { $0 <= entry.threshold }.union(kept)
     if previous == nil || !(0...max(1, wanted / 10)).contains(current.count - wanted) {
