@@ -12,14 +12,14 @@ struct SourceRolesTests {
   @Test func aReconcilerWritesOnlyItsOwnSource() throws {
     let roles: SourceRoles = SourceRoles(source: "shop", prefix: "/shop/")
     let expected: [ClientPermission] = [
-      ClientPermission(.readWrite, prefix("/shop/")),
-      ClientPermission(.readWrite, prefix("/.configsync/sources/shop/")),
-      ClientPermission(.readWrite, prefix(".type:/shop/")),
-      ClientPermission(.readWrite, prefix(".candidate:/shop/")),
-      ClientPermission(.readWrite, .key(Array("/shop".utf8))),
+      ClientPermission(.readwrite, prefix("/shop/")),
+      ClientPermission(.readwrite, prefix("/.configsync/sources/shop/")),
+      ClientPermission(.readwrite, prefix(".type:/shop/")),
+      ClientPermission(.readwrite, prefix(".candidate:/shop/")),
+      ClientPermission(.readwrite, .key(Array("/shop".utf8))),
       ClientPermission(.read, prefix("/.configsync/sources/")),
       ClientPermission(.read, prefix("/.configsync/removed/")),
-      ClientPermission(.readWrite, prefix("/.configsync/consumers/shop/")),
+      ClientPermission(.readwrite, prefix("/.configsync/consumers/shop/")),
     ]
     #expect(try permissions(of: "reconciler-shop", in: roles) == expected)
   }

@@ -72,7 +72,7 @@ struct CertifiedUsersTests {
         await #expect(throws: ClientError.self) { try await client.setAuth(enabled: true) }
         try await client.giveRole("root", to: "spiffe://acme/user/admin")
         try await client.addRole("alice")
-        try await client.grant(ClientPermission(.readWrite, mine), to: "alice")
+        try await client.grant(ClientPermission(.readwrite, mine), to: "alice")
         try await client.giveRole("alice", to: Self.alice)
         try await client.setAuth(enabled: true)
       }

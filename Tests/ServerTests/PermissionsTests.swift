@@ -20,7 +20,7 @@ struct PermissionsTests {
       try await client.addUser("root", password: root.password)
       try await client.giveRole("root", to: "root")
       try await client.addRole("ann")
-      try await client.grant(ClientPermission(.readWrite, .prefix(Array("/ann/".utf8))), to: "ann")
+      try await client.grant(ClientPermission(.readwrite, .prefix(Array("/ann/".utf8))), to: "ann")
       try await client.addUser("ann", password: ann.password)
       try await client.giveRole("ann", to: "ann")
       try await client.setAuth(enabled: true)

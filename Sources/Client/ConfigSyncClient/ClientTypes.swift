@@ -104,31 +104,31 @@ public struct ClientTransaction: Hashable, Sendable {
   }
 }
 
-public struct ClientMember: Hashable, Sendable {
-  public var id: UInt64
-  public var name: String
-  public var peerURLs: [String]
-  public var clientURLs: [String]
+package struct ClientMember: Hashable, Sendable {
+  package var id: UInt64
+  package var name: String
+  package var peerURLs: [String]
+  package var clientURLs: [String]
   /// True if the member receives the log without a vote.
-  public var isLearner: Bool
+  package var isLearner: Bool
 }
 
 /// Role in which a member joins.
-public enum ClientMemberRole: Hashable, Sendable { case voter, learner }
+package enum ClientMemberRole: Hashable, Sendable { case voter, learner }
 
-public struct ClientStatus: Hashable, Sendable {
-  public var member: UInt64
-  public var leader: UInt64
-  public var revision: Int64
-  public var term: UInt64
-  public var appliedIndex: UInt64
-  public var version: String
-  public var databaseBytes: Int64
-  public var errors: [String]
+package struct ClientStatus: Hashable, Sendable {
+  package var member: UInt64
+  package var leader: UInt64
+  package var revision: Int64
+  package var term: UInt64
+  package var appliedIndex: UInt64
+  package var version: String
+  package var databaseBytes: Int64
+  package var errors: [String]
 }
 
 /// Status that an endpoint reports, or the error if it reports none.
-public struct EndpointStatus: Sendable {
-  public var endpoint: String
-  public var status: Result<ClientStatus, ClientError>
+package struct EndpointStatus: Sendable {
+  package var endpoint: String
+  package var status: Result<ClientStatus, ClientError>
 }

@@ -1,33 +1,35 @@
+package import ConfigModel
 import EtcdProtos
 import Foundation
 import GRPCCore
+import StoreModel
 import SwiftProtobuf
 
 /// Permission of a role on a range of keys.
-public struct ClientPermission: Hashable, Sendable {
-  public enum Kind: String, Hashable, Sendable {
-    case read, write
-    case readWrite = "readwrite"
-  }
-  public var kind: Kind
+package struct ClientPermission: Hashable, Sendable {
+  package var kind: AccessPolicy.Right
   /// The range as etcd encodes it: an empty `end` means the single key `key`, and a zero byte means
   /// all keys from `key` on.
-  public var key: [UInt8]
-  public var end: [UInt8]
+  package var key: [UInt8]
+  package var end: [UInt8]
 
   /// - Parameters:
   ///   - kind: the access that the permission gives.
   ///   - key: the first key of the range, as etcd encodes it.
   ///   - end: see `end`.
-  public init(_ kind: Kind, key: [UInt8], end: [UInt8]) {
+  package init(_ kind: AccessPolicy.Right, key: [UInt8], end: [UInt8]) {
     self.kind = kind
     self.key = key
     self.end = end
   }
 
-  public init(_ kind: Kind, _ range: ClientRange) {
+  package init(_ kind: AccessPolicy.Right, _ range: ClientRange) {
     self.kind = kind
     (key, end) = range.wire
+  }
+
+  init(_ kind: AccessPolicy.Right, span: KeySpan) {
+    self.init(kind, key: span.start, end: span.wireEnd)
   }
 }
 
@@ -35,7 +37,7 @@ public struct ClientPermission: Hashable, Sendable {
 /// reason.
 extension ConfigClient {
   /// Switches authentication, and with it all permissions, on or off.
-  public func setAuth(enabled: Bool) async throws {
+  package func setAuth(enabled: Bool) async throws {
     if enabled {
       let _: Etcdserverpb_AuthEnableResponse = try await once { [self] connection in
         try await auth(connection).authEnable(.init(), options: options)
@@ -47,7 +49,7 @@ extension ConfigClient {
     }
   }
 
-  public func authStatus() async throws -> (isEnabled: Bool, revision: UInt64) {
+  package func authStatus() async throws -> (isEnabled: Bool, revision: UInt64) {
     let response: Etcdserverpb_AuthStatusResponse = try await repeatable { [self] connection in
       try await auth(connection).authStatus(.init(), options: options)
     }
@@ -66,7 +68,7 @@ extension ConfigClient {
   ///
   /// - Parameter name: a name that no user has.
   /// - Parameter password: nil for a user who can't log in with a password.
-  public func addUser(_ name: String, password: String?) async throws {
+  package func addUser(_ name: String, password: String?) async throws {
     var request = Etcdserverpb_AuthUserAddRequest()
     request.name = name
     request.password = password ?? ""
@@ -77,13 +79,13 @@ extension ConfigClient {
     }
   }
 
-  public func deleteUser(_ name: String) async throws {
+  package func deleteUser(_ name: String) async throws {
     let _: Etcdserverpb_AuthUserDeleteResponse = try await once { [self] connection in
       try await auth(connection).userDelete(.with { $0.name = name }, options: options)
     }
   }
 
-  public func changePassword(of name: String, to password: String) async throws {
+  package func changePassword(of name: String, to password: String) async throws {
     let request = Etcdserverpb_AuthUserChangePasswordRequest.with {
       $0.name = name
       $0.password = password
@@ -94,7 +96,7 @@ extension ConfigClient {
   }
 
   /// Returns the names of all users, ascending.
-  public func users() async throws -> [String] {
+  package func users() async throws -> [String] {
     let response: Etcdserverpb_AuthUserListResponse = try await repeatable { [self] connection in
       try await auth(connection).userList(.init(), options: options)
     }
@@ -102,14 +104,14 @@ extension ConfigClient {
   }
 
   /// Returns the names of the user's roles, ascending.
-  public func roles(of user: String) async throws -> [String] {
+  package func roles(of user: String) async throws -> [String] {
     let response: Etcdserverpb_AuthUserGetResponse = try await repeatable { [self] connection in
       try await auth(connection).userGet(.with { $0.name = user }, options: options)
     }
     return response.roles
   }
 
-  public func giveRole(_ role: String, to user: String) async throws {
+  package func giveRole(_ role: String, to user: String) async throws {
     let request = Etcdserverpb_AuthUserGrantRoleRequest.with {
       $0.user = user
       $0.role = role
@@ -119,7 +121,7 @@ extension ConfigClient {
     }
   }
 
-  public func takeRole(_ role: String, from user: String) async throws {
+  package func takeRole(_ role: String, from user: String) async throws {
     let request = Etcdserverpb_AuthUserRevokeRoleRequest.with {
       $0.name = user
       $0.role = role
@@ -131,20 +133,20 @@ extension ConfigClient {
 
   // MARK: - Roles
 
-  public func addRole(_ name: String) async throws {
+  package func addRole(_ name: String) async throws {
     let _: Etcdserverpb_AuthRoleAddResponse = try await once { [self] connection in
       try await auth(connection).roleAdd(.with { $0.name = name }, options: options)
     }
   }
 
-  public func deleteRole(_ name: String) async throws {
+  package func deleteRole(_ name: String) async throws {
     let _: Etcdserverpb_AuthRoleDeleteResponse = try await once { [self] connection in
       try await auth(connection).roleDelete(.with { $0.role = name }, options: options)
     }
   }
 
   /// Returns the names of all roles, ascending.
-  public func roles() async throws -> [String] {
+  package func roles() async throws -> [String] {
     let response: Etcdserverpb_AuthRoleListResponse = try await repeatable { [self] connection in
       try await auth(connection).roleList(.init(), options: options)
     }
@@ -152,21 +154,21 @@ extension ConfigClient {
   }
 
   /// Returns the permissions of a role, ascending by range.
-  public func permissions(of role: String) async throws -> [ClientPermission] {
+  package func permissions(of role: String) async throws -> [ClientPermission] {
     let response: Etcdserverpb_AuthRoleGetResponse = try await repeatable { [self] connection in
       try await auth(connection).roleGet(.with { $0.role = role }, options: options)
     }
     return response.perm.map(ClientPermission.init)
   }
 
-  public func grant(_ permission: ClientPermission, to role: String) async throws {
+  package func grant(_ permission: ClientPermission, to role: String) async throws {
     let request = Etcdserverpb_AuthRoleGrantPermissionRequest(permission, to: role)
     let _: Etcdserverpb_AuthRoleGrantPermissionResponse = try await once { [self] connection in
       try await auth(connection).roleGrantPermission(request, options: options)
     }
   }
 
-  public func revoke(_ range: ClientRange, from role: String) async throws {
+  package func revoke(_ range: ClientRange, from role: String) async throws {
     try await revoke(ClientPermission(.read, range), from: role)
   }
 
@@ -201,7 +203,7 @@ extension ClientPermission {
     switch permission.permType {
     case .read, .UNRECOGNIZED: kind = .read
     case .write: kind = .write
-    case .readwrite: kind = .readWrite
+    case .readwrite: kind = .readwrite
     }
     key = [UInt8](permission.key)
     end = [UInt8](permission.rangeEnd)
@@ -214,7 +216,7 @@ extension Authpb_Permission {
     switch permission.kind {
     case .read: permType = .read
     case .write: permType = .write
-    case .readWrite: permType = .readwrite
+    case .readwrite: permType = .readwrite
     }
     key = Data(permission.key)
     rangeEnd = Data(permission.end)

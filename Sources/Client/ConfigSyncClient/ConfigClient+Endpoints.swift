@@ -5,18 +5,18 @@ import StoreModel
 import SwiftProtobuf
 
 /// A member's hash of the store at a revision. Members with the same content have the same hash.
-public struct ClientHash: Hashable, Sendable {
-  public var member: UInt64
-  public var hash: UInt32
+package struct ClientHash: Hashable, Sendable {
+  package var member: UInt64
+  package var hash: UInt32
   /// Revision of the member's store.
-  public var revision: Int64
-  public var compactRevision: Int64
+  package var revision: Int64
+  package var compactRevision: Int64
 }
 
 /// Requests that each endpoint answers for itself.
 extension ConfigClient {
   /// Measures how long a linearizable read takes at each endpoint.
-  public func readTimes() async -> [(endpoint: String, result: Result<Duration, ClientError>)] {
+  package func readTimes() async -> [(endpoint: String, result: Result<Duration, ClientError>)] {
     let times: [(endpoint: String, result: Result<Duration, ClientError>)] = await each {
       [self] connection in
       do {
@@ -55,7 +55,7 @@ extension ConfigClient {
   /// Returns the hash of each endpoint's store.
   ///
   /// - Parameter revision: 0 for the newest revision of each member.
-  public func hashes(
+  package func hashes(
     at revision: Int64
   ) async -> [(endpoint: String, result: Result<ClientHash, ClientError>)] {
     await each { [self] connection in
@@ -70,7 +70,7 @@ extension ConfigClient {
 
   /// Returns free pages of each member's database to the file system. A member applies no entries
   /// meanwhile.
-  public func defragment() async -> [(endpoint: String, result: Result<Void, ClientError>)] {
+  package func defragment() async -> [(endpoint: String, result: Result<Void, ClientError>)] {
     // No timeout, since a large database takes long.
     var patient = options
     patient.timeout = nil

@@ -18,7 +18,7 @@ extension ConfigClient {
   /// - Parameter revision: the oldest revision that stays readable.
   /// - Parameter waitsForRemoval: if true, waits until the member that answers has removed the
   ///   compacted versions, but no longer than a request may take.
-  public func compact(at revision: Int64, waitsForRemoval: Bool = false) async throws {
+  package func compact(at revision: Int64, waitsForRemoval: Bool = false) async throws {
     var request = Etcdserverpb_CompactionRequest()
     request.revision = revision
     request.physical = waitsForRemoval
@@ -37,7 +37,7 @@ extension ConfigClient {
   /// quorum, it is the most advanced member that responds, whose state may be stale.
   ///
   /// - Throws: `ClientError` or an error of `receive`. The pieces received until then are of no use.
-  public func snapshot(_ receive: @escaping @Sendable ([UInt8]) throws -> Void) async throws {
+  package func snapshot(_ receive: @escaping @Sendable ([UInt8]) throws -> Void) async throws {
     _ = try await snapshotReportingFreshness(receive)
   }
 

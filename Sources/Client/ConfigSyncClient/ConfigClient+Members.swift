@@ -2,7 +2,7 @@ import EtcdProtos
 import GRPCCore
 
 extension ConfigClient {
-  public func members() async throws -> [ClientMember] {
+  package func members() async throws -> [ClientMember] {
     let response: Etcdserverpb_MemberListResponse = try await repeatable { [self] connection in
       let client = Etcdserverpb_Cluster.Client(wrapping: connection.client)
       return try await client.memberList(
@@ -14,7 +14,7 @@ extension ConfigClient {
   /// Adds a member, which may start once this returns.
   ///
   /// - Returns: the new member, and all members.
-  public func addMember(
+  package func addMember(
     peerURLs: [String], as role: ClientMemberRole
   ) async throws -> (added: ClientMember, members: [ClientMember]) {
     var request = Etcdserverpb_MemberAddRequest()
@@ -31,7 +31,7 @@ extension ConfigClient {
   /// Removes a member for good.
   ///
   /// - Returns: the remaining members.
-  public func removeMember(_ id: UInt64) async throws -> [ClientMember] {
+  package func removeMember(_ id: UInt64) async throws -> [ClientMember] {
     var request = Etcdserverpb_MemberRemoveRequest()
     request.id = id
     let message = request
@@ -45,7 +45,7 @@ extension ConfigClient {
   /// Changes the URLs at which other members reach a member.
   ///
   /// - Returns: all members.
-  public func updateMember(_ id: UInt64, peerURLs: [String]) async throws -> [ClientMember] {
+  package func updateMember(_ id: UInt64, peerURLs: [String]) async throws -> [ClientMember] {
     var request = Etcdserverpb_MemberUpdateRequest()
     request.id = id
     request.peerUrls = peerURLs
@@ -60,7 +60,7 @@ extension ConfigClient {
   /// Makes a learner a voter.
   ///
   /// - Returns: all members.
-  public func promoteMember(_ id: UInt64) async throws -> [ClientMember] {
+  package func promoteMember(_ id: UInt64) async throws -> [ClientMember] {
     var request = Etcdserverpb_MemberPromoteRequest()
     request.id = id
     let message = request
@@ -75,7 +75,7 @@ extension ConfigClient {
   ///
   /// The cluster does both in one change. A real etcd promotes the learner first. If the second change
   /// fails there, another call makes up for it.
-  public func replaceMember(_ old: UInt64, by new: UInt64) async throws {
+  package func replaceMember(_ old: UInt64, by new: UInt64) async throws {
     var request = Configsync_V1_ReplaceRequest()
     (request.oldID, request.newID) = (old, new)
     let message = request
@@ -99,7 +99,7 @@ extension ConfigClient {
   ///
   /// - Returns: the id of the former leader.
   /// - Throws: `ClientError`; its kind is `.refused` if no endpoint is the leader.
-  public func moveLeader(to target: UInt64) async throws -> UInt64 {
+  package func moveLeader(to target: UInt64) async throws -> UInt64 {
     var request = Etcdserverpb_MoveLeaderRequest()
     request.targetID = target
     let message: Etcdserverpb_MoveLeaderRequest = request
@@ -118,7 +118,7 @@ extension ConfigClient {
   }
 
   /// Returns the status of each endpoint, or the error if it reports none.
-  public func statuses() async -> [EndpointStatus] {
+  package func statuses() async -> [EndpointStatus] {
     await each { try await self.status(on: $0) }
       .map { EndpointStatus(endpoint: $0.endpoint, status: $0.result) }
   }

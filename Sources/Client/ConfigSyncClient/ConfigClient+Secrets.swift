@@ -1,7 +1,7 @@
 import EtcdProtos
 import Foundation
 import GRPCCore
-import StoreModel
+package import StoreModel
 import SwiftProtobuf
 
 /// The form in which a read gets the values that the store keeps encrypted. A real etcd has none.
@@ -17,19 +17,19 @@ public enum ClientSecrets: String, Hashable, Sendable {
 }
 
 /// The cluster's keyring as one member sees it.
-public struct ClientKeyring: Hashable, Sendable {
+package struct ClientKeyring: Hashable, Sendable {
   /// 0 if the cluster has never encrypted a value, and one more after each change of the keyring.
-  public var generation: Int64
+  package var generation: Int64
   /// The master keys that open the keyring.
-  public var masterKeys: [String]
+  package var masterKeys: [String]
   /// The master keys in the member's settings.
-  public var configuredKeys: [String]
+  package var configuredKeys: [String]
   /// The reason why the member can't use the master key; nil if it can.
-  public var alarm: String?
+  package var alarm: String?
   /// The sources for which the cluster holds private keys.
-  public var sources: [String]
+  package var sources: [String]
   /// True if the member has the data keys, as it does for some time after the master key has failed.
-  public var isOpen: Bool
+  package var isOpen: Bool
   /// The state of each of the member's master keys; empty during an alarm.
   package var wrappings: [Wrapping]
 
@@ -63,11 +63,11 @@ extension ConfigClient {
   /// - Parameter transaction: the changes of keys.
   /// - Parameter secretKeys: keys among the puts of the transaction.
   /// - Parameter access: changes of users and roles, as for `publish`; nil for none.
-  /// - Returns: `unsupported` if the cluster is a real etcd, or has no master key.
-  public func commit(
+  /// - Returns: nil if the cluster is a real etcd, or has no master key.
+  package func commit(
     _ transaction: ClientTransaction, encrypting secretKeys: [[UInt8]],
-    access: (changes: [ClientAccessChange], revision: UInt64)? = nil
-  ) async throws -> ClientPublication {
+    access: (changes: [AccessChange], revision: UInt64)? = nil
+  ) async throws -> CommitOutcome? {
     let request = Configsync_V1_SecretCommitRequest.with {
       $0.publication.transaction = Etcdserverpb_TxnRequest(transaction)
       $0.publication.authRevision = access?.revision ?? 0
@@ -81,24 +81,25 @@ extension ConfigClient {
       } catch let error as RPCError
         where error.failureCause == .unsupported || error.failureCause == .noMasterKey
       {
-        return .unsupported
+        return nil
       }
     }
   }
 
   /// Lets each endpoint ask its master key, and returns what it reports.
-  public func keyrings() async -> [(endpoint: String, result: Result<ClientKeyring, ClientError>)] {
+  package func keyrings() async -> [(endpoint: String, result: Result<ClientKeyring, ClientError>)]
+  {
     await each { try await ClientKeyring($0.secrets.status(.init(), options: self.options)) }
   }
 
   /// Lets the cluster draw a new data key, wrapped by the master keys in one member's settings.
-  public func rotateKeyring() async throws -> ClientKeyring {
+  package func rotateKeyring() async throws -> ClientKeyring {
     try await once { [self] in try await ClientKeyring($0.secrets.rotate(.init(), options: options))
     }
   }
 
   /// Replaces a keyring whose master keys are lost. No value that was encrypted before can be read again.
-  public func giveUpKeyring() async throws -> ClientKeyring {
+  package func giveUpKeyring() async throws -> ClientKeyring {
     let request = Configsync_V1_RotateRequest.with { $0.givesUpLost = true }
     return try await once { [self] in
       try await ClientKeyring($0.secrets.rotate(request, options: options))
@@ -106,10 +107,10 @@ extension ConfigClient {
   }
 
   /// The treatment of the private keys that a cluster already holds for a source.
-  public enum FormerKeys: Sendable { case kept, dropped }
+  package enum FormerKeys: Sendable { case kept, dropped }
 
   /// Stores private keys that open the sealed values of a source in the cluster's keyring.
-  public func hold(_ keys: [String], of source: String, former: FormerKeys) async throws {
+  package func hold(_ keys: [String], of source: String, former: FormerKeys) async throws {
     let request = Configsync_V1_HoldRequest.with {
       ($0.source, $0.keys, $0.replaces) = (source, keys, former == .dropped)
     }
@@ -117,7 +118,7 @@ extension ConfigClient {
   }
 
   /// Returns the private keys that the cluster holds for a source. A real etcd holds none.
-  public func heldKeys(of source: String) async throws -> [String] {
+  package func heldKeys(of source: String) async throws -> [String] {
     try await repeatable { [self] connection in
       do {
         return try await connection.secrets.held(.with { $0.source = source }, options: options)

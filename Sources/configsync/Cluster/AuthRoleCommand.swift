@@ -1,4 +1,5 @@
-import ArgumentParser
+public import ArgumentParser
+public import ConfigModel
 import ConfigModel
 import ConfigSyncClient
 import StoreModel
@@ -113,16 +114,16 @@ struct AuthRoleCommand: AsyncParsableCommand {
           configsync auth role grant payments readwrite --prefix /production/payments/
         """)
     @Argument(help: "The role name.") var name: String
-    @Argument(help: "The permission type: read, write or readwrite.") var kind: GrantedAccess
+    @Argument(help: "The permission type: read, write or readwrite.") var kind: AccessPolicy.Right
     @Argument(help: "The key, or the prefix with --prefix.") var key: String
     @Flag(help: "Treat KEY as a prefix.") var prefix = false
     @OptionGroup var form: OutputOptions
     @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
     func run() async throws {
-      let (kind, range) = (kind.kind, AuthRoleCommand.range(key, prefix))
-      try await cluster.changeAccess(.grant(range, AccessPolicy.Right(kind), to: name))
-      let verb = kind == .readWrite ? "read and write" : kind.rawValue
+      let range = AuthRoleCommand.range(key, prefix)
+      try await cluster.changeAccess(.grant(range, kind, to: name))
+      let verb = kind == .readwrite ? "read and write" : kind.rawValue
       try form.show(["role": name, "kind": kind.rawValue, "key": key]) {
         print(
           "\(printableLine(name)) may \(verb) \(prefix ? "keys under " : "")\(printableLine(key))")
@@ -158,15 +159,4 @@ struct AuthRoleCommand: AsyncParsableCommand {
   }
 }
 
-/// Access that `role grant` gives, as written on the command line.
-enum GrantedAccess: String, ExpressibleByArgument {
-  case read, write, readwrite
-
-  var kind: ClientPermission.Kind {
-    switch self {
-    case .read: .read
-    case .write: .write
-    case .readwrite: .readWrite
-    }
-  }
-}
+extension AccessPolicy.Right: ExpressibleByArgument {}

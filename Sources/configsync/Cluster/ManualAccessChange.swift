@@ -14,7 +14,7 @@ extension ClusterOptions {
       }
     try await changeAccess(offersLockout: isRevocation) { client in
       try await client.narrowCandidates(before: change)
-      try await client.apply(ClientAccessChange(change))
+      try await client.apply(change)
       try await client.repeatOnTypeMarks(change)
     } conflicts: {
       $0.conflicts(with: change)
@@ -63,12 +63,12 @@ extension ConfigClient {
     switch change {
     case .grant(let range, let right, let role):
       guard let marks: KeySpan = range.ofMarks else { return }
-      try await apply(ClientAccessChange(AccessChange.grant(marks, right, to: role)))
+      try await apply(.grant(marks, right, to: role))
     case .revoke(let range, let role):
       guard let marks: KeySpan = range.ofMarks,
         try await permissions(of: role).contains(where: { KeySpan($0) == marks })
       else { return }
-      try await apply(ClientAccessChange(AccessChange.revoke(marks, from: role)))
+      try await apply(.revoke(marks, from: role))
     default: return
     }
   }
@@ -91,12 +91,12 @@ extension ConfigClient {
     }
     guard let mirror,
       let held = try await permissions(of: role).first(where: { KeySpan($0) == mirror }),
-      AccessPolicy.Right(held.kind) != remaining
+      held.kind != remaining
     else { return }
-    if let remaining, held.kind == .readWrite {
-      try await apply(ClientAccessChange(AccessChange.grant(mirror, remaining, to: role)))
+    if let remaining, held.kind == .readwrite {
+      try await apply(.grant(mirror, remaining, to: role))
     } else {
-      try await apply(ClientAccessChange(AccessChange.revoke(mirror, from: role)))
+      try await apply(.revoke(mirror, from: role))
     }
   }
 }

@@ -121,12 +121,12 @@ package struct SourceRoles: Sendable {
     [prefix, TypeMark.key(for: prefix), CandidateKeys.prefix + prefix].map { all(.read, $0) }
   }
 
-  private func all(_ kind: ClientPermission.Kind, _ prefix: String) -> ClientPermission {
+  private func all(_ kind: AccessPolicy.Right, _ prefix: String) -> ClientPermission {
     ClientPermission(kind, .prefix(Array(prefix.utf8)))
   }
 
   private func one(_ key: String) -> ClientPermission {
-    ClientPermission(.readWrite, .key(Array(key.utf8)))
+    ClientPermission(.readwrite, .key(Array(key.utf8)))
   }
 
   private func servicePermissions(on prefix: String) -> [ClientPermission] {
@@ -145,15 +145,15 @@ package struct SourceRoles: Sendable {
   /// An emergency rollback writes the source's keys and records, as its reconciler does.
   private var emergencyPermissions: [ClientPermission] {
     [
-      all(.readWrite, prefix), all(.readWrite, ReservedKeys.source(source)),
-      all(.readWrite, TypeMark.key(for: prefix)), all(.readWrite, CandidateKeys.prefix + prefix),
+      all(.readwrite, prefix), all(.readwrite, ReservedKeys.source(source)),
+      all(.readwrite, TypeMark.key(for: prefix)), all(.readwrite, CandidateKeys.prefix + prefix),
     ] + (prefix == "/" ? [] : [one(String(prefix.dropLast()))])
   }
 
   private var reconcilerPermissions: [ClientPermission] {
     emergencyPermissions + [
       all(.read, ReservedKeys.sources), all(.read, ReservedKeys.removals),
-      all(.readWrite, ReservedKeys.consumers(of: prefix)),
+      all(.readwrite, ReservedKeys.consumers(of: prefix)),
     ]
   }
 
@@ -169,7 +169,7 @@ package struct SourceRoles: Sendable {
     let controls: [ClientPermission] =
       [
         one(ReservedKeys.suspension(of: source)),
-        all(.readWrite, ReservedKeys.rejections(of: source)),
+        all(.readwrite, ReservedKeys.rejections(of: source)),
         one(ReservedKeys.ring(of: source)),
         one(ReservedKeys.rollout(of: source)),
         one(ReservedKeys.decision(of: source)),

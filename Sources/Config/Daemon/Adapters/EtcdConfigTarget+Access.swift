@@ -11,15 +11,14 @@ extension EtcdConfigTarget {
   func publish(
     _ transaction: StoreTransaction, _ access: AccessEdit
   ) async throws -> CommitOutcome {
-    let changes = access.changes.map(ClientAccessChange.init)
-    let publication: ClientPublication = try await client.publish(
-      ClientTransaction(transaction.withAccessRecord), with: changes, at: access.revision)
-    if let outcome: CommitOutcome = CommitOutcome(publication) { return outcome }
+    let outcome: CommitOutcome? = try await client.publish(
+      ClientTransaction(transaction.withAccessRecord), with: access.changes, at: access.revision)
+    if let outcome { return outcome }
     guard try await client.authStatus().revision == access.revision,
       let revision = try await client.commit(ClientTransaction(transaction))
     else { return .fenced }
     do {
-      for change in changes { try await client.apply(change) }
+      for change in access.changes { try await client.apply(change) }
       let record = ClientTransaction(fences: [], puts: access.puts, deletes: access.deletes)
       _ = try await client.commit(record)
     } catch {
@@ -80,7 +79,7 @@ extension EtcdConfigTarget {
       }
       found.roles[role] = [:]
       for permission in permissions {
-        found.roles[role]?[KeySpan(permission)] = AccessPolicy.Right(permission.kind)
+        found.roles[role]?[KeySpan(permission)] = permission.kind
       }
     }
     for user in users {

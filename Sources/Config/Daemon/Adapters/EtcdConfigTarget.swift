@@ -60,10 +60,10 @@ public struct EtcdConfigTarget: ConfigTarget {
   /// - Returns: nil if it has no secrets, or if they are to be written in clear text.
   private func commitEncrypted(_ transaction: StoreTransaction) async throws -> CommitOutcome? {
     guard !transaction.secrets.isEmpty else { return nil }
-    let publication: ClientPublication = try await client.commit(
+    let outcome: CommitOutcome? = try await client.commit(
       ClientTransaction(transaction.withAccessRecord), encrypting: transaction.secrets.map(\.key),
-      access: transaction.access.map { ($0.changes.map(ClientAccessChange.init), $0.revision) })
-    if let outcome: CommitOutcome = CommitOutcome(publication) { return outcome }
+      access: transaction.access.map { ($0.changes, $0.revision) })
+    if let outcome { return outcome }
     if allowsUnencrypted { return nil }
     throw StoreFailure.refused(
       "it has secrets, but the store can't encrypt them. Nothing was changed. Start the "
