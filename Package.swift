@@ -138,7 +138,7 @@ targets += module("MetricsText", in: .shared)
 targets += module("HostSystem", in: .shared)
 targets += module("HostNetwork", in: .shared, [nioCore, nioPosix])
 targets += module("HostProcess", in: .shared, ["CProcess", "HostSystem"])
-targets += module("JSONSchema", in: .model, ["ConfigModel"], testing: ["Compiler"])
+targets += module("JSONSchema", in: .model, ["ConfigModel", "TextCoding"], testing: ["Compiler"])
 targets += module(
   "Jsonnet", in: .config, ["HostProcess", "HostSystem", "CJsonnet"], testing: ["jsonnet-worker"])
 targets += module(
@@ -149,13 +149,13 @@ targets += module(
 targets += module("RaftLog", in: .member, ["BinaryCoding", "Raft"])
 targets += module("Store", in: .member, ["BinaryCoding", deque, grdb, sqlite])
 targets += module(
-  "CacheStorage", in: .config, ["BinaryCoding", "CBuildID", "Compiler", grdb],
+  "CacheStorage", in: .config, ["BinaryCoding", "CBuildID", "Compiler", "TextCoding", grdb],
   testing: ["ConfigModel"])
 
 // Layer 2: shell.
 targets += module(
   "Cluster", in: .member, ["BinaryCoding", "Raft", "RaftLog", "Store", heap, logging])
-targets += module("Importer", in: .config, ["Compiler", "ConfigModel", "HostSystem"])
+targets += module("Importer", in: .config, ["Compiler", "ConfigModel", "HostSystem", "TextCoding"])
 targets += module(
   "Reconciler", in: .config,
   ["HostSystem", "Compiler", "ConfigModel", "RecordModel", "Records", "StoreModel"],
@@ -166,11 +166,12 @@ targets += module("EtcdBackup", in: .member, ["BinaryCoding", "EtcdProtos", "Sto
 targets += module("OutboundHTTP", in: .shared, ["Identity", nioCore, nioHTTP1, nioHTTP2, nioPosix])
 targets += module("OpenID", in: .shared, ["HostSystem", "OutboundHTTP", "TextCoding", crypto])
 targets += module(
-  "KeyServices", in: .shared, ["HostProcess", "HostSystem", "Identity", "OutboundHTTP", crypto])
+  "KeyServices", in: .shared,
+  ["HostProcess", "HostSystem", "Identity", "OutboundHTTP", "TextCoding", crypto])
 targets += module("Encryption", in: .member, ["BinaryCoding", "KeyServices", "Store", crypto])
 targets += module(
   "Identity", in: .shared,
-  ["HostSystem", logging, asn1, crypto, cryptoExtras, nioCore, nioSSL, nioTLS, x509],
+  ["HostSystem", "TextCoding", logging, asn1, crypto, cryptoExtras, nioCore, nioSSL, nioTLS, x509],
   testing: [nioPosix])
 targets += module(
   "GRPCServer", in: .shared,
@@ -211,7 +212,8 @@ targets += module(
 targets += module(
   "GitSource", in: .config,
   [
-    "HostProcess", "HostSystem", "ConfigModel", "CLibGit2", "OutboundHTTP", crypto, jwt,
+    "HostProcess", "HostSystem", "ConfigModel", "CLibGit2", "OutboundHTTP", "TextCoding", crypto,
+    jwt,
   ])
 
 // Layer 4: assemble.
@@ -311,7 +313,7 @@ targets += module(
   "KubernetesSink", in: .client,
   [
     "ConfigModel", "RecordModel", "ConfigSyncClient", "HostSystem", "KeyServices", "MetricsText",
-    "KubernetesAPI",
+    "KubernetesAPI", "TextCoding",
     "OutboundHTTP",
     "Records", "Sidecar", "StoreModel", crypto, logging,
   ], testing: ["Compiler"])

@@ -13,7 +13,7 @@ __attribute__((constructor)) static void use_builtin_name_services(void) {
   __nss_configure_lookup("services", "files");
 }
 
-// Linked with --wrap=iconv_open. TextEncoding.swift converts the common encodings itself.
+// Linked with --wrap=iconv_open, for the libraries that refer to it.
 iconv_t __wrap_iconv_open(const char *to, const char *from) {
   errno = EINVAL;
   return (iconv_t)-1;

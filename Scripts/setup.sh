@@ -23,7 +23,7 @@ if [ "${1:-}" = --packages ]; then
 fi
 
 if ! command -v swift >/dev/null; then
-  echo "Swift 6.2 or later is needed: https://www.swift.org/install" >&2
+  echo "Swift 6.3 or later is needed: https://www.swift.org/install" >&2
   exit 1
 fi
 

@@ -228,7 +228,7 @@ class Reporters:
 
 def wait(store: str, revision: int | str, count: int) -> None:
     """Returns once `configsync wait` finds that enough consumers, and all, have a revision."""
-    flags = ["--revision", str(revision), "--consumers", FOLDER, "--at-least", str(count)]
+    flags = [str(revision), "--consumers", FOLDER, "--at-least", str(count)]
     command = [PROGRAM, "wait", "--endpoints", store, "--timeout", "120", *flags]
     subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
 

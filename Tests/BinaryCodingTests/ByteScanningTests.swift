@@ -32,18 +32,6 @@ struct ByteScanningTests {
     }
   }
 
-  @Test func theFirstNonASCIIByteIsFoundFromEveryOffset() {
-    for middle in Self.sequences(of: [0x7f, 0x80, 0xff], upTo: 2) {
-      for padding in 0...17 {
-        let ascii: [UInt8] = [UInt8](repeating: 0x41, count: padding)
-        let text: [UInt8] = ascii + middle + ascii
-        let starts: ClosedRange<Int> = 0...text.count
-        let found: [Int?] = text.withUnsafeBytes { starts.map($0.offsetOfNonASCII) }
-        #expect(found == starts.map { text[$0...].firstIndex { $0 >= 0x80 } })
-      }
-    }
-  }
-
   @Test func continuationBytesAreCountedAcrossWords() {
     for middle in Self.sequences(of: [0x7f, 0x80, 0xbf, 0xc0, 0xff], upTo: 3) {
       for padding in 0...16 {

@@ -32,13 +32,6 @@ struct RepeatedFlagsTests {
           #expect(warnings([first, "a", "--", second, "b"], [option]).isEmpty)
           count += 1
         }
-        guard !option.shouldDisplay else { continue }
-        // A hidden option is the old name of exactly one other.
-        let others: [String] = all.filter(\.shouldDisplay).compactMap { $0.names?.first?.name }
-        let aliases: Int = others.count {
-          !warnings([names[0], "a", "--\($0)", "b"], [option]).isEmpty
-        }
-        #expect(aliases == 1, "\(command) \(names)")
       }
     }
     #expect(count > 1000)

@@ -1,29 +1,17 @@
-import TestSupport
 import Testing
 
 @testable import GitSource
 
 struct TextEncodingTests {
-  /// Bytes that make byte order marks, surrogates, and valid and invalid code points.
-  private static let alphabet: [UInt8] = [0x00, 0x01, 0x61, 0xd8, 0xdc, 0xfe, 0xff]
-
-  @Test(arguments: ["UTF-16", "utf-16le", "UTF-16BE", "UTF-32", "UTF-32LE", "UTF-32BE", "latin1"])
-  func builtinConversionsEqualThoseOfIconv(encoding: String) throws {
-    let builtin = try #require(TextEncoding.Builtin(named: encoding))
-    var inputs: [[UInt8]] = [[]]
-    for _ in 0..<4 {
-      inputs = [[]] + inputs.flatMap { start in Self.alphabet.map { start + [$0] } }
-    }
-    inputs += [[0xff, 0xfe, 0, 0, 0x61, 0, 1, 0], [0, 0, 0xfe, 0xff, 0, 1, 0, 0x61]]
-    for bytes in inputs {
-      let converted: [UInt8]? = builtin.decode(bytes).map { Array($0.utf8) }
-      #expect(converted == TextEncoding.convertWithIconv(bytes, from: encoding), "\(bytes)")
-    }
-  }
-
-  @Test func otherEncodingsAreLeftToIconv() {
-    #expect(TextEncoding.utf8(from: [0x82, 0xa0], in: "SHIFT-JIS") == Array("あ".utf8))
-    #expect(TextEncoding.isSupported("SHIFT-JIS"))
-    #expect(!TextEncoding.isSupported("UTF-17"))
+  @Test(
+    arguments: [
+      ("UTF-16", [0xff, 0xfe, 0xeb, 0], "ë"), ("UTF-16", [0xfe, 0xff, 0, 0xeb], "ë"),
+      ("UTF-16LE-BOM", [0xff, 0xfe, 0xeb, 0], "ë"), ("utf-16be-bom", [0xfe, 0xff, 0, 0xeb], "ë"),
+      ("utf-16le", [0xeb, 0], "ë"), ("UTF-32", [0xff, 0xfe, 0, 0, 0xeb, 0, 0, 0], "ë"),
+      ("ISO-8859-1", [0xeb], "ë"), ("latin1", [0xeb], "ë"), ("windows-1252", [0x80], "€"),
+      ("UTF-16", [0xff, 0xfe, 0, 0xd8], nil), ("UTF-8", [0xeb], nil), ("UTF-17", [0x61], nil),
+    ] as [(String, [UInt8], String?)])
+  func aDeclaredEncodingIsDecoded(name: String, bytes: [UInt8], expected: String?) {
+    #expect(String(bytes: bytes, gitEncoding: name) == expected)
   }
 }

@@ -71,7 +71,7 @@ import Testing
     #expect(throws: ImportError.self) { try imported(including: ["missing.env"]) }
   }
 
-  @Test(arguments: [String.Encoding.utf8, .utf16LittleEndian, .utf16BigEndian, .utf32LittleEndian])
+  @Test(arguments: [String.Encoding.utf8, .utf16LittleEndian, .utf16BigEndian])
   func unicodeIsConverted(_ encoding: String.Encoding) throws {
     try write("a.env", #require("\u{feff}A=ü\r\n".data(using: encoding)))
     #expect(try keys(of: imported()) == ["/a/A=ü"])

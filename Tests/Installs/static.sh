@@ -57,7 +57,7 @@ etcdctl --endpoints https://127.0.0.1:3379 --cacert "$root/tls/ca.pem" --cert "$
   --key "$root/tls/ada.key" get /production/api/replicas | grep -x 3
 inside "$client; configsync exec --prefix /production/api/ -- env" | grep -x REPLICAS=3
 
-# Jsonnet and TOML use the C++ runtime and its exceptions. UTF-16 would need an iconv module.
+# Jsonnet and TOML use the C++ runtime and its exceptions. Encodings and time zones need no file of the host.
 inside 'git init -q -b main /formats'
 printf 'name: Zo\xc3\xab\n' | iconv -f UTF-8 -t UTF-16 >"$root/formats/wide.yaml"
 inside 'cd /formats
@@ -65,9 +65,13 @@ inside 'cd /formats
   echo "{ sum: 1 + 2 }" >math.jsonnet
   configsync build | grep "name = Zoë"
   configsync build | grep "sum = 3"
+  printf "apiVersion: configsync/v1\nfreeze: [{cron: 0 18 * * FRI, duration: 2h, timezone: Europe/Berlim}]\n" >configsync.yaml
+  configsync validate | grep "did you mean .Europe/Berlin"
+  sed -i s/Berlim/Berlin/ configsync.yaml
+  configsync validate
   echo "error \"planted\"" >math.jsonnet
   echo "a = " >broken.toml
   configsync validate | grep "invalid: 2 errors"
   echo "wide.yaml working-tree-encoding=SHIFT-JIS" >.gitattributes
-  configsync validate 2>&1 | grep "does not support SHIFT-JIS"'
+  configsync validate 2>&1 | grep "be decoded as SHIFT-JIS"'
 echo 'the static binary passed'

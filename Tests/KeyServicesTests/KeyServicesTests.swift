@@ -1,6 +1,7 @@
 import Foundation
 import TestSupport
 import Testing
+import TextCoding
 
 @testable import KeyServices
 
@@ -47,6 +48,6 @@ struct KeyServicesTests {
     #expect(throws: KeyServiceError.self) {
       try AWSKMS(key: "arn:aws:kms:example.com/:1:key/a", environment: [:])
     }
-    #expect(ServiceRequest.escaped("a?b=%2e ä") == "a%3Fb%3D%252e%20%C3%A4")
+    #expect("a?b=%2e ä".asURLComponent == "a%3Fb%3D%252e%20%C3%A4")
   }
 }

@@ -38,11 +38,11 @@ import Testing
     ],
     "Identity": [
       "HostSystem", "Logging", "Crypto", "Foundation", "NIOCore", "NIOSSL", "NIOTLS", "SwiftASN1",
-      "X509", "CryptoExtras",
+      "X509", "CryptoExtras", "TextCoding",
     ],
     "OutboundHTTP": ["Foundation", "Identity", "NIOCore", "NIOHTTP1", "NIOHTTP2", "NIOPosix"],
     "KeyServices": [
-      "HostProcess", "HostSystem", "Crypto", "Foundation", "Identity", "OutboundHTTP",
+      "HostProcess", "HostSystem", "Crypto", "Foundation", "Identity", "OutboundHTTP", "TextCoding",
     ],
     "OpenID": ["Crypto", "Foundation", "HostSystem", "OutboundHTTP", "TextCoding"],
     "Encryption": ["BinaryCoding", "Crypto", "Foundation", "KeyServices", "Store"],
@@ -58,22 +58,24 @@ import Testing
     "HostSystem": ["CoreFoundation", "Foundation"],
     "HostNetwork": ["Glibc", "NIOCore", "NIOPosix"],
     "HostProcess": ["CProcess", "Foundation", "HostSystem"],
-    "JSONSchema": ["ConfigModel", "Foundation"],
+    "JSONSchema": ["ConfigModel", "Foundation", "TextCoding"],
     "Jsonnet": ["HostProcess", "HostSystem", "CJsonnet", "Glibc"],
     "Compiler": [
       "TextCoding", "BinaryCoding", "CTOML", "CYAML", "ConfigModel", "Dispatch", "JSONSchema",
-      "Jsonnet",
+      "Jsonnet", "Foundation",
     ],
-    "CacheStorage": ["BinaryCoding", "CBuildID", "Compiler", "Foundation", "GRDB", "Glibc"],
+    "CacheStorage": [
+      "BinaryCoding", "CBuildID", "Compiler", "Foundation", "GRDB", "Glibc", "TextCoding",
+    ],
     "GitSource": [
       "HostProcess", "HostSystem", "CLibGit2", "ConfigModel", "Crypto", "Foundation", "Glibc",
-      "OutboundHTTP", "JWTKit",
+      "OutboundHTTP", "JWTKit", "TextCoding",
     ],
     "EtcdBackup": ["BinaryCoding", "EtcdProtos", "Foundation", "Store", "SwiftProtobuf"],
     "BugReport": [
       "HostProcess", "HostSystem", "ConfigSyncClient", "Foundation", "Identity", "OutboundHTTP",
     ],
-    "Importer": ["Compiler", "ConfigModel", "Foundation", "HostSystem"],
+    "Importer": ["Compiler", "ConfigModel", "Foundation", "HostSystem", "TextCoding"],
     "Reconciler": [
       "HostSystem", "Compiler", "ConfigModel", "RecordModel", "Records", "StoreModel",
     ],
@@ -150,7 +152,7 @@ import Testing
       "KubernetesAPI",
       "ConfigModel", "RecordModel", "ConfigSyncClient", "Foundation", "HostSystem", "KeyServices",
       "Logging",
-      "MetricsText", "OutboundHTTP", "Sidecar", "Crypto", "Records", "StoreModel",
+      "MetricsText", "OutboundHTTP", "Sidecar", "Crypto", "Records", "StoreModel", "TextCoding",
     ],
     "configsync": [
       "Administration",

@@ -1,3 +1,4 @@
+import ConfigModel
 package import StoreModel
 
 // The library's public types don't depend on the reconciler's. The rest of the

@@ -1,4 +1,5 @@
 import CBuildID
+import TextCoding
 
 /// Identity of the running program: its build, and the build of each loaded library.
 public enum ProgramIdentity {
@@ -58,8 +59,7 @@ public enum ProgramIdentity {
       let description = padded(12 + nameSize)
       guard description + size <= rest.count else { return nil }
       if words[2] == buildID, rest.dropFirst(12).prefix(nameSize).elementsEqual("GNU\0".utf8) {
-        return rest.dropFirst(description).prefix(size)
-          .map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }.joined()
+        return rest.dropFirst(description).prefix(size).hexadecimal
       }
       rest = rest.dropFirst(padded(description + size))
     }

@@ -234,10 +234,8 @@ public final class GitRepository: Sendable {
   /// Decodes a text of a commit from the encoding that the commit names (`i18n.commitEncoding`), or
   /// from UTF-8 if it names none.
   private static func text(_ bytes: UnsafePointer<CChar>, _ encoding: String?) -> String {
-    guard let encoding, let text = TextEncoding.utf8(from: bytes, in: encoding) else {
-      return String(cString: bytes)
-    }
-    return String(decoding: text, as: UTF8.self)
+    let text = Data(bytes: bytes, count: strlen(bytes))
+    return encoding.flatMap { String(bytes: text, gitEncoding: $0) } ?? String(cString: bytes)
   }
 
   private static func person(

@@ -1,5 +1,6 @@
 import Foundation
 import HostSystem
+import TextCoding
 
 /// A file, pipe or device from which an import reads a limited number of bytes.
 struct ImportInput {
@@ -54,22 +55,9 @@ struct ImportInput {
     }
   }
 
-  /// Converts UTF-16 and UTF-32 to UTF-8, and removes a byte order mark. Other bytes stay as they are.
+  /// Converts UTF-16 with a byte order mark to UTF-8, and removes the mark. Other bytes stay as they are.
   static func utf8(_ bytes: [UInt8]) -> [UInt8] {
-    let zeros: [Bool] = bytes.prefix(4).map { $0 == 0 }
-    let encoding: String.Encoding? =
-      if bytes.starts(with: [0xff, 0xfe, 0, 0]) {
-        .utf32LittleEndian
-      } else if bytes.starts(with: [0, 0, 0xfe, 0xff]) {
-        .utf32BigEndian
-      } else if bytes.starts(with: [0xff, 0xfe]) || zeros == [false, true, false, true] {
-        .utf16LittleEndian
-      } else if bytes.starts(with: [0xfe, 0xff]) || zeros == [true, false, true, false] {
-        .utf16BigEndian
-      } else {
-        nil
-      }
-    let text: String? = encoding.flatMap { String(bytes: bytes, encoding: $0) }
+    let text: String? = bytes.hasUTF16Mark ? String(bytes: bytes, encoding: .utf16) : nil
     let converted: [UInt8] = text.map { Array($0.utf8) } ?? bytes
     return converted.starts(with: [0xef, 0xbb, 0xbf]) ? Array(converted[3...]) : converted
   }

@@ -66,11 +66,7 @@ public struct ReconcilerClock: Sendable {
     let today = Int(local >= 0 ? local / 86_400 : (local - 86_399) / 86_400)
     let minutes = window.schedule.minutesOfDay
     for day in stride(from: today + 1, through: today - window.minutes / 1440 - 2, by: -1) {
-      let date = CivilDate(daysSince1970: day)
-      let weekday = CivilDate.weekday(daysSince1970: day)
-      guard window.schedule.includes(month: date.month, day: date.day, weekday: weekday) else {
-        continue
-      }
+      guard window.schedule.includes(daysSince1970: day) else { continue }
       for minute in minutes.reversed() {
         let shown = Int64(day) * 86_400 + Int64(minute) * 60
         let start = shown - offsetOfClocks(showing: shown, in: zone, near: current)

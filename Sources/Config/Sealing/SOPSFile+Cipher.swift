@@ -1,6 +1,7 @@
 package import ConfigModel
 import Crypto
 import Foundation
+import TextCoding
 
 extension SOPSFile {
   /// Returns the file's data key; nil if none of `privateKeys` is among its recipients for age.
@@ -30,7 +31,7 @@ extension SOPSFile {
       }
       values.append(Plaintext(bytes))
     }
-    let computed = digest.finalize().map { String(format: "%02X", $0) }.joined()
+    let computed = digest.finalize().hexadecimal.uppercased()
     // Keys are compared in constant time.
     guard
       SymmetricKey(data: try SOPSFile.open(checksum, key).bytes)

@@ -2,7 +2,7 @@ package import Logging
 package import Raft
 import RaftLog
 package import Store
-package import Synchronization
+import Synchronization
 
 /// State of a member, as it reports it.
 package struct MemberStatus: Hashable, Sendable {

@@ -73,21 +73,10 @@ extension GRPCStatus {
 enum JSONText {
   /// Returns a text as a JSON string with its quotes (RFC 8259, section 7).
   static func quoted(_ text: String) -> String {
-    var result = "\""
-    for scalar in text.unicodeScalars {
-      switch scalar {
-      case "\"": result += "\\\""
-      case "\\": result += "\\\\"
-      case "\n": result += "\\n"
-      case "\r": result += "\\r"
-      case "\t": result += "\\t"
-      case _ where scalar.value < 0x20:
-        let digits = String(scalar.value, radix: 16)
-        result += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
-      default: result.unicodeScalars.append(scalar)
-      }
-    }
-    return result + "\""
+    let encoder = JSONEncoder()
+    encoder.outputFormatting = .withoutEscapingSlashes
+    // Encoding a string can't fail.
+    return String(decoding: (try? encoder.encode(text)) ?? Data(), as: UTF8.self)
   }
 
   /// Returns the JSON objects of a body, which may hold several, one after the other.

@@ -65,6 +65,13 @@ package struct TimeInput: Hashable, Sendable {
   }
 }
 
+/// Returns a time in the format of RFC 3339, in whole seconds. An impossible offset gives UTC.
+public func timestamp(secondsSince1970 seconds: Int64, offsetMinutes: Int = 0) -> String {
+  let zone: TimeZone = TimeZone(secondsFromGMT: offsetMinutes * 60) ?? .gmt
+  return Date.ISO8601FormatStyle(timeZoneSeparator: .colon, timeZone: zone)
+    .format(Date(timeIntervalSince1970: TimeInterval(seconds)))
+}
+
 /// Reads a time in the format of RFC 3339; nil if it has another format.
 package func secondsSince1970(ofTimestamp text: String) -> Int64? {
   (try? Date(text, strategy: .iso8601)).map { Int64($0.timeIntervalSince1970) }

@@ -15,19 +15,6 @@ extension UnsafeRawBufferPointer {
     return csearch_contains(base, count, sought, sought.count)
   }
 
-  /// Returns the first offset from `start` on whose byte is not ASCII; nil if there is none.
-  public func offsetOfNonASCII(from start: Int = 0) -> Int? {
-    let wordBytes: Int = MemoryLayout<UInt64>.size
-    var offset: Int = start
-    while offset + wordBytes <= count,
-      loadUnaligned(fromByteOffset: offset, as: UInt64.self) & 0x8080_8080_8080_8080 == 0
-    {
-      offset += wordBytes
-    }
-    while offset < count, self[offset] < 0x80 { offset += 1 }
-    return offset < count ? offset : nil
-  }
-
   /// The number of UTF-8 continuation bytes.
   public var continuationCount: Int {
     let wordBytes: Int = MemoryLayout<UInt64>.size

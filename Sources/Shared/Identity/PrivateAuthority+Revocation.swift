@@ -1,5 +1,6 @@
 package import Foundation
 import SwiftASN1
+import TextCoding
 import X509
 
 /// The serial number of a certificate.
@@ -32,7 +33,7 @@ package struct CertificateSerial: Hashable, Sendable, CustomStringConvertible {
   /// The digits as `openssl x509 -serial` prints them.
   package var description: String {
     let number: ArraySlice<UInt8> = bytes.dropFirst(bytes.count > 1 && bytes[0] == 0 ? 1 : 0)
-    return number.map { String(format: "%02X", $0) }.joined()
+    return number.hexadecimal.uppercased()
   }
 }
 

@@ -1,6 +1,7 @@
 import Logging
 import NIOCore
 import Synchronization
+import TextCoding
 
 /// The rate-limited log of an identity's refused and closed connections.
 final class RefusalLog: Sendable {
@@ -29,7 +30,8 @@ final class RefusalLog: Sendable {
     var metadata: Logger.Metadata = [
       "reason": "\(reason)", "remote": "\(host.contains(":") ? "[\(host)]" : host)\(port)",
     ]
-    let serial: String = certificate.map { LogLimiter.printable($0.serial.hexadecimal) } ?? ""
+    let serial: String =
+      certificate.map { LogLimiter.printable($0.serial.hexadecimal.uppercased()) } ?? ""
     if let certificate {
       metadata["subject"] = "\(certificate.subject)"
       metadata["issuer"] = "\(certificate.issuer)"

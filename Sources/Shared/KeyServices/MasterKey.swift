@@ -1,6 +1,7 @@
 import Crypto
 import Foundation
 import HostSystem
+import TextCoding
 
 /// A wrapped or unwrapped data key, with the version of the master key that was used.
 package struct KeyMaterial: Sendable, CustomReflectable {

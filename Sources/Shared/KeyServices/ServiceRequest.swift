@@ -73,16 +73,6 @@ struct ServiceRequest: Sendable {
     }
   }
 
-  /// Returns a text with `%` escapes for all but the unreserved characters of RFC 3986.
-  static func escaped(_ text: some StringProtocol) -> String {
-    text.utf8.map { byte in
-      switch Unicode.Scalar(byte) {
-      case "a"..."z", "A"..."Z", "0"..."9", "-", ".", "_", "~": String(Unicode.Scalar(byte))
-      default: String(format: "%%%02X", byte)
-      }
-    }.joined()
-  }
-
   mutating func setBody(_ fields: [String: Any]) throws(KeyServiceError) {
     do {
       body = try JSONSerialization.data(withJSONObject: fields, options: .sortedKeys)

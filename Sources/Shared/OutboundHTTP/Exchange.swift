@@ -116,7 +116,6 @@ struct Exchange: Sendable {
     let pipeline: ChannelPipeline.SynchronousOperations = channel.pipeline.syncOperations
     let handlers: [any RemovableChannelHandler] = [
       HTTPRequestEncoder(),
-      ResponseHeadNormalizer(),
       ByteToMessageHandler(HTTPResponseDecoder(leftOverBytesStrategy: .dropBytes)),
       ResponseReader(
         promise: promise, maxBytes: maxResponseBytes, needsOnlyStatus: needsOnlyStatus),

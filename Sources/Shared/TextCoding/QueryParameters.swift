@@ -24,4 +24,19 @@ package struct QueryParameters: Sendable {
   package subscript(name: String) -> String? { all.first { $0.name == name }?.value }
 
   package func values(of name: String) -> [String] { all.filter { $0.name == name }.map(\.value) }
+
+  /// Returns the query or form with these parameters.
+  package static func text(of parameters: [(String, String)]) -> String {
+    parameters.map { "\($0.asURLComponent)=\($1.asURLComponent)" }.joined(separator: "&")
+  }
+}
+
+private let unreserved: CharacterSet = .init(
+  charactersIn: "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~")
+
+extension StringProtocol {
+  /// The string with percent escapes for all but the unreserved characters of RFC 3986.
+  package var asURLComponent: String {
+    addingPercentEncoding(withAllowedCharacters: unreserved) ?? ""
+  }
 }

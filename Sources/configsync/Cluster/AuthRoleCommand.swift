@@ -1,6 +1,5 @@
 public import ArgumentParser
 public import ConfigModel
-import ConfigModel
 import ConfigSyncClient
 import StoreModel
 

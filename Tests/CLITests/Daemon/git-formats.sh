@@ -38,6 +38,6 @@ background watch "$program" validate --watch
 logs watch 'valid: 1 file'
 echo '*.json working-tree-encoding=UTF-17' >.gitattributes
 echo '{}' >production/new.json
-logs watch 'does not support UTF-17'
+logs watch "can't be decoded as UTF-17"
 rm .gitattributes
 logs watch 'valid: 2 files'

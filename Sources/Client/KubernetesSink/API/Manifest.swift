@@ -1,5 +1,6 @@
 import Crypto
 import Foundation
+import TextCoding
 
 /// The fields of a ConfigMap, a Secret or a workload that the sink reads.
 struct Manifest: Decodable, Sendable {
@@ -139,9 +140,7 @@ struct Manifest: Decodable, Sendable {
     }.map { "\($0)=\($1)" }
     let parts: [String] =
       [kind, metadata.name ?? "", spec?.template.spec.canonicalText ?? ""] + annotations.sorted()
-    return SHA256.hash(data: Array(parts.joined(separator: "\n").utf8)).prefix(4).map {
-      String(format: "%02x", $0)
-    }.joined()
+    return SHA256.hash(data: Array(parts.joined(separator: "\n").utf8)).prefix(4).hexadecimal
   }
 
   private var hold: String? {

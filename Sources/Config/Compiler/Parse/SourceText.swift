@@ -1,5 +1,6 @@
 import BinaryCoding
 import ConfigModel
+import TextCoding
 
 /// The text of one file, which converts between byte offsets and places. From `decode` it is valid
 /// UTF-8 without a byte order mark.
@@ -20,12 +21,15 @@ struct SourceText {
   ) -> SourceText? {
     let mark: [UInt8] = [0xef, 0xbb, 0xbf]
     let text = SourceText(file: file, bytes: bytes.starts(with: mark) ? Array(bytes[3...]) : bytes)
-    if let offset = firstInvalidByte(text.bytes) {
+    do {
+      _ = try UTF8Span(validating: text.bytes.span)
+    } catch {
+      let offset: Int = error.byteOffsets.lowerBound
       diagnostics.append(
         Diagnostic(
           .textEncoding, at: text.span(offset, offset), "the file is not UTF-8",
-          hint: isWide(bytes)
-            ? wideHint
+          hint: bytes.hasUTF16Mark
+            ? "it has the byte order mark of UTF-16; save it as UTF-8"
             : "invalid byte 0x\(String(text.bytes[offset], radix: 16)); save the file as UTF-8"
         ))
       return nil
@@ -34,20 +38,10 @@ struct SourceText {
       diagnostics.append(
         Diagnostic(
           .textNUL, at: text.span(offset, offset), "a NUL character can't be published",
-          hint: isWide(bytes) ? wideHint : nil))
+          hint: "if the file is UTF-16, save it as UTF-8"))
       return nil
     }
     return text
-  }
-
-  private static let wideHint: String = "the file appears to be UTF-16; save it as UTF-8"
-
-  /// Returns true if a file begins like UTF-16: with its byte order mark, or with two ASCII
-  /// characters of two bytes each.
-  static func isWide(_ bytes: [UInt8]) -> Bool {
-    let zeros: [Bool] = bytes.prefix(4).map { $0 == 0 }
-    return bytes.starts(with: [0xff, 0xfe]) || bytes.starts(with: [0xfe, 0xff])
-      || zeros == [false, true, false, true] || zeros == [true, false, true, false]
   }
 
   init(file: String, bytes: [UInt8]) {
@@ -152,44 +146,6 @@ struct SourceText {
   func slice(_ span: SourceSpan) -> String {
     let start = offset(span.start)
     return String(decoding: bytes[start..<max(start, offset(span.end))], as: UTF8.self)
-  }
-
-  private static func firstInvalidByte(_ bytes: [UInt8]) -> Int? {
-    bytes.withUnsafeBytes { buffer in
-      var next: Int = 0
-      while let offset: Int = buffer.offsetOfNonASCII(from: next) {
-        let length: Int = validSequence(buffer, at: offset)
-        if length == 0 { return offset }
-        next = offset + length
-      }
-      return nil
-    }
-  }
-
-  /// Returns the length of the well-formed UTF-8 sequence at `offset` (Unicode 15, table 3-7), or 0
-  /// if there is none.
-  private static func validSequence(_ bytes: UnsafeRawBufferPointer, at offset: Int) -> Int {
-    let lead = bytes[offset]
-    let length: Int
-    switch lead {
-    case 0..<0x80: return 1
-    case 0xc2...0xdf: length = 2
-    case 0xe0...0xef: length = 3
-    case 0xf0...0xf4: length = 4
-    default: return 0
-    }
-    guard offset + length <= bytes.count else { return 0 }
-    let rest = bytes[offset + 1..<offset + length]
-    guard let second = rest.first, rest.allSatisfy({ $0 & 0xc0 == 0x80 }) else { return 0 }
-    let isNarrow: Bool =
-      switch lead {
-      case 0xe0: second < 0xa0
-      case 0xed: second > 0x9f
-      case 0xf0: second < 0x90
-      case 0xf4: second > 0x8f
-      default: false
-      }
-    return isNarrow ? 0 : length
   }
 
   /// Returns whether `bytes` contain the short sequence `sought`.

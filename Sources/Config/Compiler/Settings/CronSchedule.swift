@@ -1,4 +1,5 @@
 import ConfigModel
+import Foundation
 
 /// Start times as in crontab(5): minute, hour, day of the month, month, day of the week.
 ///
@@ -108,11 +109,7 @@ public struct CronSchedule: Hashable, Sendable {
     var shortest = zip(minutes.dropFirst(), minutes).map { $0.0 - $0.1 }.min()
     var before: Int?
     for day in 0..<(28 * 366) {
-      let date = CivilDate(daysSince1970: day)
-      guard
-        includes(
-          month: date.month, day: date.day, weekday: CivilDate.weekday(daysSince1970: day))
-      else { continue }
+      guard includes(daysSince1970: day) else { continue }
       if let before {
         let pause = (day - before) * 1440 + first - last
         shortest = min(shortest ?? pause, pause)
@@ -122,6 +119,14 @@ public struct CronSchedule: Hashable, Sendable {
       before = day
     }
     return shortest
+  }
+
+  /// Returns true if the schedule has a start on a day.
+  package func includes(daysSince1970 day: Int) -> Bool {
+    // `Calendar` is too slow for the days of 28 years.
+    var (noon, date) = (time_t(day * 86_400 + 43_200), tm())
+    gmtime_r(&noon, &date)
+    return includes(month: Int(date.tm_mon) + 1, day: Int(date.tm_mday), weekday: Int(date.tm_wday))
   }
 
   /// - Parameter weekday: 0 for Sunday to 6 for Saturday.

@@ -1,4 +1,5 @@
 public import ConfigModel
+import Foundation
 
 /// A recurring period in which no commit is applied.
 public struct FreezeWindow: Hashable, Sendable {
@@ -71,7 +72,7 @@ extension SettingsReader {
       case ("duration", _): invalidDuration(span)
       case ("timezone", .string(let text)):
         zone = text
-        if !TimeZoneNames.all.contains(text[...]) { unknownZone(text, span) }
+        if !SettingsReader.isTimeZone(text) { unknownZone(text, span) }
       case ("timezone", _):
         invalid(span, "timezone must be a time zone name, such as Europe/Berlin")
       case ("under", _): under = frozenPrefixes(member.value)
@@ -105,8 +106,15 @@ extension SettingsReader {
     invalid(span, "duration must be at most 366d, such as 30m, 60h or 1d12h")
   }
 
+  /// Foundation also takes ambiguous abbreviations that IANA doesn't have: its `BST` is Bangladesh's.
+  private static func isTimeZone(_ name: String) -> Bool {
+    let shortNames: String = "CET EET EST GMT HST MET MST PRC ROC ROK UCT UTC WET"
+    return TimeZone(identifier: name) != nil
+      && (name.count != 3 || shortNames.split(separator: " ").contains(name[...]))
+  }
+
   private mutating func unknownZone(_ name: String, _ span: SourceSpan) {
-    let near = TimeZoneNames.all.sorted().first { Spelling.isNear(String($0), name) }
+    let near = TimeZone.knownTimeZoneIdentifiers.sorted().first { Spelling.isNear($0, name) }
     invalid(
       span, "unknown time zone '\(printableName(name))'",
       hint: near.map { "did you mean '\($0)'?" }

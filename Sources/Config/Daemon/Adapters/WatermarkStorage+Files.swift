@@ -3,6 +3,7 @@ import Foundation
 import HostSystem
 import Logging
 import Reconciler
+import TextCoding
 
 extension WatermarkStorage {
   /// Keeps a file for each source beside the mirrors.
@@ -11,7 +12,7 @@ extension WatermarkStorage {
   init(in directory: String, scope: [String], logger: Logger) {
     @Sendable func path(of source: String) -> String {
       let hash = SHA256.hash(data: Array((scope + [source]).joined(separator: "\n").utf8))
-      return directory + "/." + hash.prefix(16).map { String(format: "%02x", $0) }.joined()
+      return directory + "/." + hash.prefix(16).hexadecimal
         + ".watermark1"
     }
     self.init(

@@ -1,6 +1,7 @@
 import Foundation
 import OutboundHTTP
 import RecordModel
+import TextCoding
 
 /// A server with Prometheus' query API.
 struct PrometheusServer: Sendable {
@@ -32,19 +33,13 @@ struct PrometheusServer: Sendable {
   }
 
   func request(_ query: String) -> OutboundRequest {
-    let unreserved = CharacterSet(
-      charactersIn: "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~")
-    let fields: [[String]] =
-      [["query", query], ["timeout", "\(CheckEndpoint.timeoutSeconds)s"]]
-      + parameters.map { [$0.name, $0.value] }
-    let form: [String] = fields.map {
-      $0.map { $0.addingPercentEncoding(withAllowedCharacters: unreserved) ?? "" }.joined(
-        separator: "=")
-    }
+    let fields: [(String, String)] =
+      [("query", query), ("timeout", "\(CheckEndpoint.timeoutSeconds)s")]
+      + parameters.map { ($0.name, $0.value) }
     return OutboundRequest(
       method: "POST", url: endpoint.url.appendingPathComponent("api/v1/query"),
       headers: [("Content-Type", "application/x-www-form-urlencoded")],
-      body: Data(form.joined(separator: "&").utf8))
+      body: Data(QueryParameters.text(of: fields).utf8))
   }
 
   /// Reads a response. The result is never empty, and may contain NaN.

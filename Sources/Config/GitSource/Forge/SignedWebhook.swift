@@ -1,5 +1,6 @@
 import Crypto
 import Foundation
+import TextCoding
 
 /// An outgoing webhook that reports an event. It is signed like incoming webhooks of the kind
 /// `ForgeKind.generic`.
@@ -35,8 +36,7 @@ public struct SignedWebhook: Hashable, Sendable {
     guard secret.utf8.count >= SignedWebhook.minimumSecretBytes else { return nil }
     let code = HMAC<SHA256>.authenticationCode(
       for: Data("\(now).".utf8) + Data(body), using: SymmetricKey(data: Data(secret.utf8)))
-    let digits = Array("0123456789abcdef")
-    let signature = String(code.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] })
+    let signature = code.hexadecimal
     return OutgoingRequest(
       url,
       [

@@ -1,5 +1,6 @@
 import Crypto
 import Foundation
+import TextCoding
 
 /// A kind of sender of webhooks. Each case lists the header that proves the origin.
 public enum ForgeKind: String, Hashable, Sendable, CaseIterable {
@@ -98,11 +99,9 @@ public struct WebhookVerifier: Sendable {
 
   /// Returns the decoded field `payload` of a form; nil if the body is no such form.
   private static func payload(ofForm body: [UInt8]) -> [UInt8]? {
-    let name = Array("payload=".utf8)
-    guard body.starts(with: name) else { return nil }
-    let value = body.dropFirst(name.count).prefix { $0 != UInt8(ascii: "&") }
-    let text = String(decoding: value.map { $0 == UInt8(ascii: "+") ? 0x20 : $0 }, as: UTF8.self)
-    return text.removingPercentEncoding.map { Array($0.utf8) }
+    guard body.starts(with: "payload=".utf8) else { return nil }
+    let form = QueryParameters(String(decoding: body, as: UTF8.self))
+    return form.isWellFormed ? form["payload"].map { Array($0.utf8) } : nil
   }
 
   private func prefixed(_ value: String?) -> String? {

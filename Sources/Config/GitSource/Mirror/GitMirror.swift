@@ -3,6 +3,7 @@ public import ConfigModel
 import Crypto
 import Foundation
 import HostSystem
+import TextCoding
 
 /// A bare copy of a remote repository. Only one process at a time may write to it.
 ///
@@ -125,8 +126,7 @@ public actor GitMirror {
 
   /// Returns a file name that identifies a string without revealing it.
   static func fileName(for text: String) -> String {
-    SHA256.hash(data: Data(text.utf8)).prefix(12)
-      .map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }.joined()
+    SHA256.hash(data: Data(text.utf8)).prefix(12).hexadecimal
   }
 
   /// True if the mirror follows a commit or a tag. That may be unknown before the first fetch.

@@ -1,5 +1,6 @@
 package import ConfigModel
 import Crypto
+import TextCoding
 
 /// The branch of a pull request. Its name ends with a hash of the purpose, by which a repeated command finds the pull
 /// request although its commit has another ID.
@@ -13,8 +14,7 @@ package struct ProposalBranch: Sendable {
     self.base = base
     suffix =
       "-"
-      + SHA256.hash(data: purpose).prefix(6).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }
-      .joined()
+      + SHA256.hash(data: purpose).prefix(6).hexadecimal
     name = "configsync/" + commit.short + suffix
   }
 

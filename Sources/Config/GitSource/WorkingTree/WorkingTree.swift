@@ -142,15 +142,13 @@ extension GitRepository {
     }
     var bytes = bytes
     if let encoding {
-      guard let text = TextEncoding.utf8(from: bytes, in: encoding) else {
+      guard let text = String(bytes: bytes, gitEncoding: encoding) else {
         throw .failed(
           operation: "read \(path)",
-          reason: TextEncoding.isSupported(encoding)
-            ? "it is not valid \(encoding), the encoding set in .gitattributes"
-            : "this build does not support \(encoding), the encoding set in .gitattributes; "
-              + "commit the file, and pass --rev HEAD")
+          reason: "it can't be decoded as \(encoding), the encoding set in .gitattributes. "
+            + "If Git accepts the file, commit it, and pass --rev HEAD")
       }
-      bytes = text
+      bytes = Array(text.utf8)
     }
     return try filtered(bytes, at: path)
   }

@@ -6,6 +6,7 @@ import Crypto
 import Dispatch
 package import Foundation
 import Synchronization
+import TextCoding
 
 package enum AuditLimits {
   /// Size at which the file is renamed to `FILE.1`, and a new one begins.
@@ -149,10 +150,7 @@ package final class AuditLog: Sendable {
   }()
 
   package static func hash(_ line: some DataProtocol) -> String {
-    SHA256.hash(data: line).map { byte in
-      let digits = String(byte, radix: 16)
-      return digits.count == 1 ? "0" + digits : digits
-    }.joined()
+    SHA256.hash(data: line).hexadecimal
   }
 
   // MARK: - The file

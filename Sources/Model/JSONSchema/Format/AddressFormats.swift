@@ -1,3 +1,5 @@
+import Foundation
+
 /// Format checks of IP addresses.
 enum AddressFormats {
   /// Returns whether the text is an IPv4 address: four decimal numbers without leading zeros (RFC
@@ -7,42 +9,15 @@ enum AddressFormats {
   /// Returns whether the text is an IPv6 address without a zone (RFC 4291 §2.2).
   static func isIPv6(_ text: String) -> Bool { isIPv6(Array(text.utf8)[...]) }
 
-  static func isIPv4(_ bytes: ArraySlice<UInt8>) -> Bool {
-    let parts = bytes.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
-    return parts.count == 4
-      && parts.allSatisfy { part in
-        guard (1...3).contains(part.count), part.allSatisfy(\.isASCIIDigit),
-          part.count == 1 || part.first != UInt8(ascii: "0")
-        else { return false }
-        return part.reduce(0) { $0 * 10 + Int($1 - UInt8(ascii: "0")) } < 256
-      }
-  }
+  static func isIPv4(_ bytes: ArraySlice<UInt8>) -> Bool { isAddress(bytes, of: AF_INET) }
 
-  static func isIPv6(_ bytes: ArraySlice<UInt8>) -> Bool {
-    let colon = UInt8(ascii: ":")
-    guard let gap = bytes.firstRange(of: [colon, colon]) else { return groups(bytes) == 8 }
-    let (before, after) = (bytes[..<gap.lowerBound], bytes[gap.upperBound...])
-    // An IPv4 address may stand only at the very end, not before `::`.
-    guard !before.contains(UInt8(ascii: ".")),
-      let left = before.isEmpty ? 0 : groups(before), let right = after.isEmpty ? 0 : groups(after)
-    else { return false }
-    return left + right < 8
-  }
+  static func isIPv6(_ bytes: ArraySlice<UInt8>) -> Bool { isAddress(bytes, of: AF_INET6) }
 
-  /// Returns the number of 16-bit groups, or nil if one is malformed.
-  private static func groups(_ bytes: ArraySlice<UInt8>) -> Int? {
-    let parts = bytes.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
-    var count = 0
-    for (index, part) in parts.enumerated() {
-      if index == parts.count - 1, part.contains(UInt8(ascii: ".")) {
-        guard isIPv4(part) else { return nil }
-        count += 2
-      } else {
-        guard (1...4).contains(part.count), part.allSatisfy(\.isASCIIHexDigit) else { return nil }
-        count += 1
-      }
-    }
-    return count
+  private static func isAddress(_ bytes: ArraySlice<UInt8>, of family: Int32) -> Bool {
+    var address = in6_addr()
+    // C would stop reading at a NUL.
+    return !bytes.contains(0)
+      && inet_pton(family, String(decoding: bytes, as: UTF8.self), &address) == 1
   }
 }
 

@@ -9,6 +9,7 @@ import RelayCore
 import Sidecar
 import Store
 import Synchronization
+import TextCoding
 
 /// The JSON of a prefix or the bytes of a key at one revision, live and with a rollout's candidate. All requests share it.
 struct PrefixContent: PollContent, Sendable {
@@ -140,8 +141,7 @@ struct PrefixContent: PollContent, Sendable {
       writer.write(CandidateChange.tag(for: entry.mark))
     }
     for name in hashed.maps.sorted() { writer.write(name.bytes) }
-    let tag: String = SHA256.hash(data: writer.bytes).prefix(16).map { String(format: "%02x", $0) }
-      .joined()
+    let tag: String = SHA256.hash(data: writer.bytes).prefix(16).hexadecimal
     do {
       return .success(
         Version(

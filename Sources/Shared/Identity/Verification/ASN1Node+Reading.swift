@@ -1,5 +1,6 @@
 import Foundation
 import SwiftASN1
+import TextCoding
 
 /// A certificate, key or CRL that does not have the structure of its standard.
 struct MalformedDER: Error {}
@@ -72,7 +73,7 @@ extension ASN1Node {
     var arcs: [UInt64] = []
     var arc: UInt64 = 0
     for byte in encoded {
-      guard arc >> 57 == 0 else { return "0x" + encoded.hexadecimal }
+      guard arc >> 57 == 0 else { return "0x" + encoded.hexadecimal.uppercased() }
       arc = arc << 7 | UInt64(byte & 0x7f)
       guard byte < 0x80 else { continue }
       let root: UInt64 = min(arc / 40, 2)
@@ -98,12 +99,5 @@ extension ASN1Node {
     }
     guard let date: Date = ASN1Node.calendar.date(from: parts) else { throw MalformedDER() }
     return date
-  }
-}
-
-extension [UInt8] {
-  /// Two uppercase digits for each byte, as OpenSSL prints serial numbers.
-  var hexadecimal: String {
-    map { ($0 < 16 ? "0" : "") + String($0, radix: 16, uppercase: true) }.joined()
   }
 }

@@ -1,5 +1,6 @@
 import Foundation
 import SwiftASN1
+import TextCoding
 
 /// The subject or issuer of a certificate. Comparison ignores string types, ASCII case and extra
 /// spaces (RFC 5280, section 7.1).
@@ -67,7 +68,7 @@ struct X509Name: Hashable, Sendable, CustomStringConvertible {
   }
 
   private static func string(_ node: ASN1Node) -> String {
-    let opaque: () -> String = { "#" + Array(node.encodedBytes).hexadecimal }
+    let opaque: () -> String = { "#" + Array(node.encodedBytes).hexadecimal.uppercased() }
     guard case .primitive(let bytes) = node.content else { return opaque() }
     switch node.identifier {
     case .bmpString: return String(bytes: bytes, encoding: .utf16BigEndian) ?? opaque()

@@ -1,6 +1,7 @@
 import Crypto
 import Foundation
 import HostSystem
+import TextCoding
 
 /// The environment together with `~/.aws/config` and `~/.aws/credentials`, as they are now.
 ///

@@ -1,5 +1,6 @@
 import Foundation
 import HostProcess
+import TextCoding
 
 /// An IAM role to assume.
 struct AWSRole: Hashable, Sendable {
@@ -147,7 +148,7 @@ extension AWSRole {
       ("RoleSessionName", sessionName ?? "configsync"), ("DurationSeconds", seconds), field,
     ]
     let pairs: [String] = fields.compactMap { name, value in
-      value.map { "\(name)=\(ServiceRequest.escaped($0))" }
+      value.map { "\(name)=\($0.asURLComponent)" }
     }
     var request: ServiceRequest = try tokenService.request()
     request.headers = ["content-type": "application/x-www-form-urlencoded"]
@@ -188,8 +189,8 @@ extension AWSSingleSignOn {
 
   fileprivate func credentials() async throws(KeyServiceError) -> AWSCredentials {
     var request: ServiceRequest = try portal.request(
-      path: "/federation/credentials?account_id=\(ServiceRequest.escaped(account))"
-        + "&role_name=\(ServiceRequest.escaped(role))")
+      path: "/federation/credentials?account_id=\(account.asURLComponent)"
+        + "&role_name=\(role.asURLComponent)")
     request.headers = ["x-amz-sso_bearer_token": try await accessToken()]
     let response: ServiceResponse = try await KeyServiceRuntime.current.sendWithRetries(request)
     guard response.status == 200 else {

@@ -1,5 +1,6 @@
 import Crypto
 import Foundation
+import TextCoding
 
 /// Credentials for AWS, and the signature of a request with them (Signature Version 4).
 struct AWSCredentials: Hashable, Sendable, CustomReflectable {
@@ -42,8 +43,4 @@ struct AWSCredentials: Hashable, Sendable, CustomReflectable {
     request.headers["authorization"] =
       "AWS4-HMAC-SHA256 Credential=\(id)/\(path), SignedHeaders=\(names), Signature=\(signature)"
   }
-}
-
-extension Sequence<UInt8> {
-  var hexadecimal: String { map { String(format: "%02x", $0) }.joined() }
 }

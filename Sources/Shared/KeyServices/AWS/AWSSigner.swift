@@ -1,5 +1,6 @@
 import Foundation
 package import OutboundHTTP
+import TextCoding
 
 /// Signs POST requests to any AWS service (Signature Version 4), with the credentials of the environment.
 package struct AWSSigner: Sendable {
@@ -35,7 +36,7 @@ extension ServiceRequest {
     let path: String = url.path(percentEncoded: true)
     return path.isEmpty
       ? "/"
-      : path.split(separator: "/", omittingEmptySubsequences: false).map(Self.escaped).joined(
+      : path.split(separator: "/", omittingEmptySubsequences: false).map(\.asURLComponent).joined(
         separator: "/")
   }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import TextCoding
 
 /// A client of Vault or OpenBao. Equal clients share one token.
 package struct Vault: Hashable, Sendable {
@@ -54,7 +55,7 @@ package struct Vault: Hashable, Sendable {
   func send(
     _ path: String, query: String = "", fields: [String: String]?, token: String
   ) async throws(KeyServiceError) -> ServiceResponse {
-    let escaped: String = path.split(separator: "/").map(ServiceRequest.escaped)
+    let escaped: String = path.split(separator: "/").map(\.asURLComponent)
       .joined(separator: "/")
     var request: ServiceRequest = try ServiceRequest(
       to: "Vault", at: address + (address.hasSuffix("/") ? "v1/" : "/v1/") + escaped + query)

@@ -1,6 +1,7 @@
 import Foundation
 import OutboundHTTP
 import Synchronization
+import TextCoding
 
 /// An OAuth 2.0 client of one issuer (RFC 6749), for the console and for `configsync login`.
 ///
@@ -96,7 +97,7 @@ package final class OAuthClient: Sendable {
       return try await send(fields.merging(own) { $1 }, to: url)
     }
     // RFC 6749, section 2.3.1: both parts are form-encoded before they are joined.
-    let pair: String = "\(OAuthClient.escaped(clientID)):\(OAuthClient.escaped(secret))"
+    let pair: String = "\(clientID.asURLComponent):\(secret.asURLComponent)"
     let encoded: String = Data(pair.utf8).base64EncodedString()
     return try await send(
       fields, to: url, headers: [("Authorization", "Basic \(encoded)")], hiding: [encoded, secret])
@@ -115,7 +116,7 @@ package final class OAuthClient: Sendable {
         body: Data(OAuthClient.form(fields).utf8)))
     let sent: [String] = secrets + OAuthClient.secretFields.compactMap { fields[$0] }
     if let refusal: OAuthRefusal = OAuthRefusal(
-      status: response.status, body: response.body, hiding: sent + sent.map(OAuthClient.escaped))
+      status: response.status, body: response.body, hiding: sent + sent.map(\.asURLComponent))
     {
       throw refusal
     }
@@ -126,14 +127,7 @@ package final class OAuthClient: Sendable {
     "client_secret", "code", "code_verifier", "device_code", "refresh_token", "token",
   ]
 
-  private static let unreserved: CharacterSet = CharacterSet(
-    charactersIn: "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~")
-
-  static func escaped(_ text: String) -> String {
-    text.addingPercentEncoding(withAllowedCharacters: unreserved) ?? ""
-  }
-
   static func form(_ fields: [String: String]) -> String {
-    fields.sorted(by: <).map { "\($0)=\(escaped($1))" }.joined(separator: "&")
+    QueryParameters.text(of: fields.sorted(by: <).map { ($0, $1) })
   }
 }

@@ -1,4 +1,6 @@
 import ConfigModel
+import Foundation
+import TextCoding
 
 /// The settings of a rule under `files` that apply to `.properties`, `.env` and `.ini` files.
 struct LineReading: Hashable, Sendable {
@@ -109,11 +111,10 @@ extension FileParser.Format {
   /// end the lines of a file without line feeds. A `.properties` file that is not UTF-8 is
   /// ISO 8859-1, as in Java's resource bundles.
   func normalized(_ bytes: [UInt8]) -> [UInt8] {
-    guard hasOnlyTexts || self == .yaml, !SourceText.isWide(bytes) else { return bytes }
+    guard hasOnlyTexts || self == .yaml, !bytes.hasUTF16Mark else { return bytes }
     let lines: [UInt8] = bytes.contains(0x0a) ? bytes : bytes.map { $0 == 0x0d ? 0x0a : $0 }
     guard self == .properties, String(validating: lines, as: UTF8.self) == nil else { return lines }
-    return lines.trimmingPrefix([0xef, 0xbb, 0xbf]).flatMap { (byte: UInt8) -> [UInt8] in
-      byte < 0x80 ? [byte] : [0xc0 | byte >> 6, 0x80 | byte & 0x3f]
-    }
+    return String(bytes: lines.trimmingPrefix([0xef, 0xbb, 0xbf]), encoding: .isoLatin1)
+      .map { Array($0.utf8) } ?? lines
   }
 }
