@@ -26,7 +26,6 @@ extension ClusterOptions {
     session.address = endpoints
     session.consumers = { [operatorName] in
       try await client.readableReports(user: operatorName, consistency: .linearizable).consumers
-        ?? []
     }
     guard !isOtherCluster else { return session }
     session.sync = { [self] source in
@@ -43,6 +42,8 @@ private struct ConfiguredCluster: ClusterConnection {
   let options: ClusterOptions
 
   var address: String { options.endpoints }
+
+  var isConfigured: Bool { context != nil || options.connection.settings.endpoints != nil }
 
   var context: String? {
     options.connection.contextName ?? (options.isOtherCluster ? options.flags.context : nil)

@@ -31,6 +31,7 @@ says 2 'each cluster has its own revisions' configsync promote 19 --to productio
 says 1 "there is no environment 'prod'" configsync promote HEAD --to prod
 says 0 'not promoted: /staging/api/token (a secret' configsync promote HEAD --to production --dry-run
 prints_nothing git status --porcelain
+says 2 'it is unknown whether' configsync promote "$raise" --to production --push --endpoints "http://127.0.0.1:${ports[5]}"
 says 0 pushed configsync promote "$raise" --to production --push
 git pull -q && sync_up
 has /production/api/pool 5

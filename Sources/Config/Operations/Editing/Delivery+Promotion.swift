@@ -56,17 +56,22 @@ extension Delivery {
     if let objection: String = answers.lazy.compactMap(\.objection).first {
       throw OperationError(.refused, "nothing was written: " + objection)
     }
-    guard !answers.contains(where: \.isPublisher) else { return }
-    // A context that is down, or a source with a filter, shows that some cluster may know the commit.
+    guard !answers.contains(where: { $0.isPublisher && !$0.hidesInstances }) else { return }
+    let isHidden: Bool = answers.contains(where: \.hidesInstances)
+    // A cluster that is down, or a source with a filter, shows that some cluster may know the commit.
     let isElsewhere: Bool =
-      !others.gaps.isEmpty || own == nil && group.current.context != nil
+      !others.gaps.isEmpty || own == nil && group.current.isConfigured
       || answers.contains(where: \.hasFilteredSource)
     let doubt: String =
-      "no cluster that responds publishes \(keys[0]), so it is unknown whether \(commits[0].short) was rejected"
-    guard isElsewhere, route == .push else { return tell("note: " + doubt) }
+      (isHidden
+        ? "your role doesn't show the running instances"
+        : "no cluster that responds publishes \(keys[0])")
+      + ", so it is unknown whether \(commits[0].short) was rejected"
+    guard isHidden || isElsewhere, route == .push else { return tell("note: " + doubt) }
     throw OperationError(
       .unknown,
-      "nothing was written: \(doubt). Add that cluster's context to the group, or use --pull-request"
+      "nothing was written: \(doubt). "
+        + (isHidden ? "Use" : "Add that cluster's context to the group, or use") + " --pull-request"
     )
   }
 }
@@ -76,6 +81,8 @@ private struct PromotedCommitStatus: Sendable {
   let hasFilteredSource: Bool
   /// True if one of its sources publishes the promoted keys.
   private(set) var isPublisher: Bool = false
+  /// True if the commit is live, and the user may not see whether an instance has rejected it.
+  private(set) var hidesInstances: Bool = false
   private(set) var objection: String?
 
   init(of commits: [CommitID], about keys: [ConfigPath], in session: ClusterSession) async throws {
@@ -89,7 +96,9 @@ private struct PromotedCommitStatus: Sendable {
           try await session.records.evidence(of: commit.text, in: status, searching: .recent))
         var verdict: String? = outcome.objection
         if let revision: Int64 = outcome.liveRevision {
-          verdict = try await Self.rejection(of: keys, since: revision, among: session.consumers())
+          let consumers: [ConsumerRecord]? = try await session.consumers()
+          hidesInstances = consumers == nil
+          verdict = Self.rejection(of: keys, since: revision, among: consumers ?? [])
         }
         objection = verdict.map {
           "in source \(oneLine(status.name)), \(commit.short) \($0). 'configsync show \(commit.short)\(context)' has the details"

@@ -9,6 +9,8 @@ package protocol ClusterConnection: Sendable {
   var context: String? { get }
   /// Its endpoints, for messages.
   var address: String { get }
+  /// False if the user has set no context and no endpoints, so that there may be no cluster at all.
+  var isConfigured: Bool { get }
 
   /// Runs `body` with an open connection, and gives up soon if the cluster has no leader.
   func read<Result: Sendable>(
@@ -22,6 +24,8 @@ package protocol ClusterConnection: Sendable {
 }
 
 extension ClusterConnection {
+  package var isConfigured: Bool { true }
+
   package func follow<Result: Sendable>(
     _ body: @escaping @Sendable (ClusterSession) async throws -> Result
   ) async throws -> Result {
@@ -46,8 +50,8 @@ package struct ClusterSession: ClusterConnection {
   package var latestRevision: @Sendable () async throws -> Int64 = {
     throw ClusterSession.limitation
   }
-  /// Returns the running instances that the user may see.
-  package var consumers: @Sendable () async throws -> [ConsumerRecord] = { [] }
+  /// Returns the running instances that the user may see; nil if the user may see none.
+  package var consumers: @Sendable () async throws -> [ConsumerRecord]? = { [] }
   /// Asks a source's reconciler to poll now. Returns nil if it doesn't respond, or if the user may not ask.
   package var sync: @Sendable (_ source: String) async -> SyncRecord.Result? = { _ in nil }
   /// See `SourceStatus.lastPoll`.
