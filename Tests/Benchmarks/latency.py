@@ -7,7 +7,8 @@ Each of the following commits changes ten keys. After its push the script sends 
 measures the time until the watcher has the last key.
 
 Prints the median and the 99th percentile of the whole time and of its parts: the webhook and Git's
-fetch, compiling, the store's commit, and the rest, which is mostly the watch. At the end one commit
+fetch, compiling, the store's commit, and the rest, which is mostly the watch. As many commits then
+go through a relay to the Python library, which decodes a prefix of 500 keys. At the end one commit
 changes many keys, and another reverts it. The exit code is not 0 if one of them gives more than
 one revision.
 
@@ -18,8 +19,10 @@ import argparse
 import base64
 import contextlib
 import http.client
+import importlib
 import json
 import os
+import queue
 import shutil
 import signal
 import statistics
@@ -29,7 +32,7 @@ import tempfile
 import threading
 import time
 
-from cluster import PROGRAM, Cluster, etcd_program, free_ports
+from cluster import PROGRAM, ROOT, Cluster, etcd_program, free_ports
 
 KEYS = 5  # Number of keys in a file. A commit changes two files.
 PARTS = ["fetch", "compile", "commit"]
@@ -241,6 +244,41 @@ def print_parts(totals: list[float], log: str) -> None:
         print(f"{name:30} {statistics.median(values):6.1f} ms {percentile(values, 0.99):6.1f} ms")
 
 
+def measure_service(origin: Origin, cluster: Cluster, port: int, commits: int) -> None:
+    """Prints the time from the webhook until a service behind a relay has the new settings."""
+    sys.path.insert(0, os.path.join(ROOT, "Clients/python/src"))
+    configsync = importlib.import_module("configsync")
+    etcd_api, http_api = (f"127.0.0.1:{number}" for number in free_ports(2))
+    endpoints = ",".join(f"http://{endpoint}" for endpoint in cluster.endpoints)
+    command = [PROGRAM, "relay", "--prefix", "/", "--endpoints", endpoints]
+    command += ["--listen-client-urls", f"http://{etcd_api}", "--listen-http", http_api]
+    reloads: queue.Queue[tuple[float, str]] = queue.Queue()
+    totals = []
+    with subprocess.Popen(command, stderr=subprocess.DEVNULL) as relay:
+        try:
+            settings = configsync.follow(
+                "/n0/",
+                dict,
+                on_change=lambda _, new: reloads.put((time.perf_counter(), new["f100"]["k4"])),
+                env={"CONFIGSYNC_RELAYS": f"http://{http_api}"},
+            )
+            for number in range(commits):
+                origin.write(0, f"s{number}")
+                origin.write(100, f"s{number}")
+                origin.commit(f"reload {number}")
+                origin.push()
+                start = time.perf_counter()
+                send_webhook(port, f"reload {number}")
+                end, value = reloads.get(timeout=120)
+                assert value == f"s{number}", value
+                totals.append((end - start) * 1000)
+            settings.close()
+        finally:
+            relay.terminate()
+    name, median = "to a library behind a relay", statistics.median(totals)
+    print(f"{name:30} {median:6.1f} ms {percentile(totals, 0.99):6.1f} ms")
+
+
 def measure_large(origin: Origin, watcher: Watcher, port: int, keys: int) -> None:
     """Measures a commit that adds many keys, and its revert. Each must give one revision."""
     origin.write(1_000_000, "a", keys)
@@ -324,6 +362,7 @@ def main() -> None:
         while not timings(log):
             time.sleep(0.1)
         print_parts(measure(origin, watcher, port, options), log)
+        measure_service(origin, cluster, port, options.commits)
         measure_large(origin, watcher, port, options.large)
 
 
