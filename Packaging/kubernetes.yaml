@@ -120,7 +120,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: run
-          image: "localhost/configsync:0.15.0"
+          image: "localhost/configsync:0.16.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -197,7 +197,7 @@ spec:
               podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app.kubernetes.io/name: configsync, app.kubernetes.io/instance: "configsync", app.kubernetes.io/component: member}}}
       containers:
         - name: member
-          image: "localhost/configsync:0.15.0"
+          image: "localhost/configsync:0.16.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -269,7 +269,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: configsync-roles-e92d0c09
+  name: configsync-roles-82e943b5
   namespace: "configsync"
   labels: {app.kubernetes.io/name: configsync, app.kubernetes.io/instance: "configsync", app.kubernetes.io/component: roles}
   annotations: {"argocd.argoproj.io/sync-options":"Force=true,Replace=true"}
@@ -293,7 +293,7 @@ spec:
       restartPolicy: Never
       containers:
         - name: roles
-          image: "localhost/configsync:0.15.0"
+          image: "localhost/configsync:0.16.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -318,7 +318,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: configsync-secrets-91a0b397
+  name: configsync-secrets-fe039fc5
   namespace: "configsync"
   labels: {app.kubernetes.io/name: configsync, app.kubernetes.io/instance: "configsync", app.kubernetes.io/component: secrets}
 spec:
@@ -342,7 +342,7 @@ spec:
       restartPolicy: Never
       containers:
         - name: secrets
-          image: "localhost/configsync:0.15.0"
+          image: "localhost/configsync:0.16.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -395,7 +395,7 @@ spec:
           restartPolicy: Never
           containers:
             - name: backup
-              image: "localhost/configsync:0.15.0"
+              image: "localhost/configsync:0.16.0"
               imagePullPolicy: IfNotPresent
               securityContext:
                 allowPrivilegeEscalation: false

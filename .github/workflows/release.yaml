@@ -1,4 +1,4 @@
-# Builds, tests and publishes a release for each tag such as v0.15.0, which must match the binary's version.
+# Builds, tests and publishes a release for each tag such as v0.16.0, which must match the binary's version.
 # Started manually, it builds and tests, but publishes nothing.
 name: release
 on:

@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>configsync</groupId>
   <artifactId>configsync</artifactId>
-  <version>0.15.0</version>
+  <version>0.16.0</version>
   <description>Typed configuration that follows Git, through a configsync relay.</description>
   <properties>
     <maven.compiler.release>17</maven.compiler.release>

@@ -77,7 +77,7 @@ struct ConfigSync: AsyncParsableCommand {
       CommandGroup(name: "Other", subcommands: [CompletionCommand.self, VersionCommand.self]),
     ])
 
-  static let version = "0.15.0"
+  static let version = "0.16.0"
 
   /// The version, the build of the program, and the formats that it reads and writes.
   static var versionText: String {
