@@ -1,5 +1,4 @@
 import Compiler
-import Foundation
 import GitSource
 import RecordModel
 import Testing
@@ -34,5 +33,4 @@ struct SourceScopeTests {
     #expect(result.file == nil)
     #expect(result.diagnostics.map(\.span.start.line) == [3])
   }
-
-  /// A reconciler of 0.13.0 continues only if the record's `directory` is its own.}
+}

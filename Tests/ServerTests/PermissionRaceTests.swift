@@ -1,5 +1,7 @@
+import ConfigModel
 import ConfigSyncClient
 import Foundation
+import StoreModel
 import Synchronization
 import TestSupport
 import Testing
@@ -25,7 +27,7 @@ struct PermissionRaceTests {
 
   /// Gives and takes the right to write, each time at the revision that also writes `epoch`.
   private func changeRights(_ endpoints: [String]) async throws {
-    let right = ClientPermission(.write, .prefix(Array("/ann/".utf8)))
+    let keys = KeySpan(prefix: "/ann/".utf8)
     try await withConfigClient(endpoints: endpoints, credentials: Self.root, timeout: .patience) {
       client in
       for number in 0..<Self.changes {
@@ -33,9 +35,10 @@ struct PermissionRaceTests {
         let transaction = ClientTransaction(
           fences: [], puts: [(Self.epoch, [mayWrite ? 1 : 0])], deletes: [])
         let answer = try await client.publish(
-          transaction, with: [mayWrite ? .grant(right, to: "ann") : .revoke(right, from: "ann")],
+          transaction,
+          with: [mayWrite ? .grant(keys, .write, to: "ann") : .revoke(keys, from: "ann")],
           at: try await client.authStatus().revision)
-        guard case .applied = answer else { throw Unexpected(answer: "\(answer)") }
+        guard case .applied = answer else { throw Unexpected(answer: String(describing: answer)) }
       }
     }
   }

@@ -1,3 +1,4 @@
+import ConfigModel
 import ConfigSyncClient
 import Crypto
 import Foundation

@@ -40,7 +40,7 @@ package struct OutgoingSnapshot: Sendable {
 
 /// The facts that a member tells other members about itself.
 package struct PeerReport: Hashable, Sendable {
-  /// The newest format of the state that its program reads.
+  /// The latest state format that it reads. The previous release refuses some writes until its peers report theirs.
   package var format: Int
   package var applied = LogIndex.zero
   package var databaseBytes: Int64 = 0

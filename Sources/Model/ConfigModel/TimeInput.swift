@@ -67,7 +67,9 @@ package struct TimeInput: Hashable, Sendable {
 
 /// Returns a time in the format of RFC 3339, in whole seconds. An impossible offset gives UTC.
 public func timestamp(secondsSince1970 seconds: Int64, offsetMinutes: Int = 0) -> String {
-  let zone: TimeZone = TimeZone(secondsFromGMT: offsetMinutes * 60) ?? .gmt
+  // Foundation would print the local time of exactly 18 hours as UTC.
+  let zone: TimeZone =
+    TimeZone(secondsFromGMT: abs(offsetMinutes) < 18 * 60 ? offsetMinutes * 60 : 0) ?? .gmt
   return Date.ISO8601FormatStyle(timeZoneSeparator: .colon, timeZone: zone)
     .format(Date(timeIntervalSince1970: TimeInterval(seconds)))
 }

@@ -117,7 +117,7 @@ member, run, _ = pods(full)
 assert member["spec"]["initContainers"][1]["name"] == "restore" and "checksum/config" in run["metadata"]["annotations"]
 accounts = [(pod["spec"]["serviceAccountName"], pod["spec"]["automountServiceAccountToken"]) for pod in pods(full)]
 assert accounts == [("store-configsync", True), ("existing", True), ("store-configsync-backup", False)]
-assert full["ServiceAccount", ""]["metadata"]["annotations"] == values["serviceAccount"]["annotations"] | {"helm.sh/resource-policy": "keep"}
+assert full["ServiceAccount", ""]["metadata"]["annotations"] == values["serviceAccount"]["annotations"]
 added = {("ServiceAccount", ""), ("ServiceAccount", "-backup")}
 assert full.keys() - plain.keys() == added | {(kind, name) for kind in ("Service", "Ingress") for name in ("-console", "-webhooks")}
 for key in ("StatefulSet", ""), ("Deployment", "-run"):

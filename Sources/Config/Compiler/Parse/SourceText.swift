@@ -29,7 +29,7 @@ struct SourceText {
         Diagnostic(
           .textEncoding, at: text.span(offset, offset), "the file is not UTF-8",
           hint: bytes.hasUTF16Mark
-            ? "it has the byte order mark of UTF-16; save it as UTF-8"
+            ? "it has the byte order mark of UTF-16 or UTF-32; save it as UTF-8"
             : "invalid byte 0x\(String(text.bytes[offset], radix: 16)); save the file as UTF-8"
         ))
       return nil
@@ -38,7 +38,7 @@ struct SourceText {
       diagnostics.append(
         Diagnostic(
           .textNUL, at: text.span(offset, offset), "a NUL character can't be published",
-          hint: "if the file is UTF-16, save it as UTF-8"))
+          hint: "if the file is UTF-16 or UTF-32, save it as UTF-8"))
       return nil
     }
     return text

@@ -13,8 +13,8 @@ final class MemberEncryption: Sendable {
     (self.member, self.keeper) = (member, keeper)
   }
 
-  /// Returns the newest keyring. The first value to encrypt creates it, and not a member's start: during an
-  /// upgrade, members of a former version would stop at its log entry.
+  /// Returns the newest keyring. The first value to encrypt creates it, and not a member's start, so that
+  /// a cluster without secrets never depends on its master key.
   func keyring() async throws -> Keyring {
     if member.store.keyring == nil {
       do {

@@ -32,7 +32,7 @@ package struct CheckReading: Hashable, Sendable, Codable {
     case exceeded
     /// The check is undefined or unreachable, or its result is empty or not a number.
     case unknown
-    /// The query had no baseline. Only 1a9946b writes this, and it does not count as health.
+    /// The query had no baseline. This is only in records of 1a9946b, and does not count as health.
     case skipped
   }
 

@@ -97,7 +97,7 @@ package struct Selection: Hashable, Sendable, Codable {
     !skips(instance) && entries.contains { $0.selects(instance) }
   }
 
-  package func skips(_ instance: CanaryProfile) -> Bool {
+  private func skips(_ instance: CanaryProfile) -> Bool {
     skipsTerminals == true && instance.isInTerminal == true
   }
 }

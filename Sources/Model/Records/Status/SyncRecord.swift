@@ -62,7 +62,7 @@ package struct SyncRecord: Hashable, Sendable, Codable {
     self.by = by
   }
 
-  /// Decodes a `ring` key. Any other value, such as the bare time that older versions write, is a
+  /// Decodes a `ring` key. Any other value, such as the bare time that a stored key may have, is a
   /// pending request.
   package init(stored value: [UInt8]) {
     let time: String = oneLine(String(decoding: value, as: UTF8.self), bytes: 40)
