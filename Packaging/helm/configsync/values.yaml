@@ -68,6 +68,7 @@ auth:
 encryption: {existingSecret: "", generate: false}
 
 # That Job is a hook of Helm and Argo CD. Disable `hook` if you apply the output of `helm template` with kubectl.
+# The Job then starts together with the members, and its name ends with a hash of its settings.
 secretsJob: {hook: true}
 # Further host names and IP addresses for the chart's certificates of members and relays, such as a load balancer's.
 externalHosts: []
@@ -86,6 +87,7 @@ pdb:
   create: true
   maxUnavailable: 1
 
+# The members' resources, which also apply to the restore of `startFromSnapshot`.
 resources:
   requests: {cpu: 250m, memory: 512Mi}
 podSecurityContext:
@@ -99,12 +101,13 @@ containerSecurityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
   capabilities: {drop: [ALL]}
-# With `hard`, two members never share a node.
+# With `soft`, members prefer separate nodes. With `hard`, two members never share one.
 podAntiAffinityPreset: soft
 # The members' affinity. A `podAntiAffinity` here replaces the preset.
 affinity: {}
 # By default, members are spread across zones where possible. To require it, set
 # [{maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: DoNotSchedule}]. The labelSelector is filled in.
+# A member with a zonal volume stays in that volume's zone.
 topologySpreadConstraints: []
 nodeSelector: {}
 tolerations: []
@@ -175,7 +178,8 @@ disasterRecovery:
     schedule: "17 */6 * * *"
     # The number of backups to keep.
     snapshotHistoryLimit: 8
-    # The cluster reports a problem if no backup succeeds for this long. It must be longer than the schedule's interval.
+    # The cluster reports a problem if no backup succeeds for this long. It must be longer than the schedule's interval,
+    # such as 170h for weekly backups.
     maxAge: 26h
     # Default: those of `run`, which also apply to the chart's other Jobs. A restore gets those of the members.
     resources: {}
@@ -194,6 +198,7 @@ disasterRecovery:
     extraVolumeMounts: []
     initContainers: []
   pvc:
+    # The chart's own claim, NAME-backup, is kept after you switch to another one, and after an uninstall.
     existingClaim: ""
     storageClassName: ""
     accessModes: [ReadWriteOnce]
@@ -237,6 +242,7 @@ run:
   existingSecret: ""
   # A claim for the mirrors, and for what the reconciler remembers for a restore. Several pods need ReadWriteMany.
   existingClaim: ""
+  # These also apply to the chart's Jobs.
   resources:
     requests: {cpu: 100m, memory: 256Mi}
   # As for the members.
