@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 
 /// Test of three members that change from clear text to TLS, and then to a new authority, while a client
-/// writes. `Documentation/reference/tls.md` describes the same steps.
+/// writes. `Documentation/reference/without-bootstrap.md` describes the same steps.
 @Suite(.slow) struct TLSMigrationTests {
   private static let names = ["a", "b", "c"]
 

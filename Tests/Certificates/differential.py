@@ -3,7 +3,8 @@
 usage: differential.py CONFIGSYNC ETCD [--quick | NAME...]
 
 In each role a product talks to itself: etcdctl to etcd, and configsync to configsync. The verdicts
-must agree, except for the setups that Documentation/reference/tls.md lists, where they must differ.
+must agree, except for the setups that Documentation/reference/security.md lists, where they must
+differ.
 """
 
 import contextlib
@@ -39,7 +40,7 @@ QUICK_ALONE = {
     ("other-host", "server"),
     ("crl-intermediate", "client"),
 }
-MANUAL = Path(__file__).parents[2] / "Documentation/reference/tls.md"
+MANUAL = Path(__file__).parents[2] / "Documentation/reference/security.md"
 ENVIRONMENT = {"PATH": os.environ["PATH"], "NO_COLOR": "1"}
 ports_lock = threading.Lock()
 # The range is below Linux's ephemeral ports, and below those that `freePorts` gives to other tests.

@@ -4,7 +4,7 @@ import SwiftProtobuf
 
 @testable import EtcdAPI
 
-/// The right that a call needs, by `Documentation/reference/permissions.md`.
+/// The right that a call needs, by `Documentation/reference/access.md`.
 enum Need: Equatable {
   /// Nothing, not even a user.
   case nothing

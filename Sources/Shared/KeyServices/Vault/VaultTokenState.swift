@@ -120,6 +120,7 @@ struct VaultTokenState {
     next.ttl = max(next.ttl, grant.ttl)
     let neverExpires: Bool = next.ttl == .zero
     next.expiry = neverExpires ? nil : start + grant.ttl
+    // Renewing at half of the TTL leaves time to retry before the token expires.
     next.due = neverExpires ? nil : start + max(grant.ttl / 2, VaultLimits.shortestDelay)
     lease = next
     retries.reset()
