@@ -48,7 +48,10 @@ paths:
         - $ref: "#/components/parameters/Configsync-Job"
         - $ref: "#/components/parameters/Configsync-Program"
         - $ref: "#/components/parameters/Configsync-Terminal"
+        - $ref: "#/components/parameters/Configsync-Process"
+        - $ref: "#/components/parameters/Configsync-Worker"
         - $ref: "#/components/parameters/Configsync-Parent"
+        - $ref: "#/components/parameters/Configsync-Prefixes"
         - $ref: "#/components/parameters/Configsync-Labels"
         - $ref: "#/components/parameters/Configsync-Using"
         - $ref: "#/components/parameters/Configsync-Reason"
@@ -84,7 +87,10 @@ paths:
         - $ref: "#/components/parameters/Configsync-Outcome"
         - $ref: "#/components/parameters/If-None-Match"
         - $ref: "#/components/parameters/Configsync-Seen"
+        - $ref: "#/components/parameters/Configsync-Process"
+        - $ref: "#/components/parameters/Configsync-Worker"
         - $ref: "#/components/parameters/Configsync-Parent"
+        - $ref: "#/components/parameters/Configsync-Prefixes"
         - $ref: "#/components/parameters/Configsync-Labels"
         - $ref: "#/components/parameters/Configsync-Using"
         - $ref: "#/components/parameters/Configsync-Reason"
@@ -173,7 +179,7 @@ components:
     Configsync-Seen:
       name: Configsync-Seen
       in: header
-      description: The same value as `If-None-Match`, which a caching proxy may drop or replace.
+      description: The same value as `If-None-Match`. Send both, because a caching proxy may drop or replace that header.
       schema: {type: string}
     Configsync-Revision:
       name: Configsync-Revision
@@ -181,21 +187,33 @@ components:
       description: |
         The `Configsync-Revision` of the last 200 response, or a higher one from a later 304. A stale relay sends another
         version only if it has reached this revision. Without the header, it sends none to a client that has an ETag.
-        It can always withdraw a candidate that it has served.
+        It can always withdraw a candidate that it has served. Unlike `minRevision`, this header allows a restore to lower
+        the cluster's revision.
       schema: {type: integer, format: int64}
     Configsync-Exit:
       name: Configsync-Exit
       in: header
-      description: With `failure`, a canary counts as crashed. Any other value, or none, means a clean exit. With `planned` and a `Configsync-Outcome`, a rollout doesn't count the exit.
+      description: |
+        How the exit counts in a rollout. Without the header, or with an unknown value, it is a clean exit.
+
+        - `failure`: the service exits because of an error. A canary counts as crashed.
+        - `planned`: a worker exits without a sign of harm, as after `--max-requests` or at shutdown. This is not a fault,
+          but the exit of its server's last process can restart the bake.
+        - `unhealthy`: a worker exits cleanly, but has timed out, exceeded a memory limit, or left a task unfinished.
+          This is a fault.
       schema: {type: string}
       example: failure
     Configsync-Outcome:
       name: Configsync-Outcome
       in: header
       description: |
-        How the process has ended, as far as the client has seen. `error` also counts against live keys. `clean` on live keys
-        clears the program's failures from before this process started, and `unknown` does neither. With any of them, the
-        sign-off of `NAME:PID` whose `Configsync-Parent` is its own PID also covers the other `NAME:*` with that parent.
+        How the exit counts for the live keys.
+
+        - `error`: the client has seen an error, such as an uncaught exception. This is a failure of the program.
+        - `clean`: a normal exit. A job's finished run clears its program's failure. Otherwise it has no effect.
+        - `unknown`: the client can't see the cause. This has no effect.
+
+        With any of them, the sign-off of `NAME:PID` also covers its workers, if its `Configsync-Parent` is its own PID.
       schema: {type: string, enum: [clean, error, unknown]}
     Prefer:
       name: Prefer
@@ -229,6 +247,29 @@ components:
         Without the header, or without permission to write the prefix's consumer records, the caller gets only live keys
         and is not listed. A canary must also be allowed to read the prefix under `.candidate:`.
       schema: {$ref: "#/components/schemas/Instance"}
+    Configsync-Process:
+      name: Configsync-Process
+      in: header
+      description: |
+        A random ID of the process. Create a new one after a fork. Two processes with the same name then stay distinct, and
+        those named `NAME:PID` are one instance. A restart shows only once the previous process has been silent for the
+        relay's `--record-ttl`.
+      schema: {type: string}
+    Configsync-Worker:
+      name: Configsync-Worker
+      in: header
+      description: |
+        With `Configsync-Process`, a worker sends its server's ID here, or `true` if it doesn't know that. A rollout counts
+        a server with its workers once.
+      schema: {type: string}
+    Configsync-Prefixes:
+      name: Configsync-Prefixes
+      in: header
+      description: |
+        Up to 64 other prefixes that the process follows, percent-encoded and separated by commas. It is then a canary for
+        all of them together.
+      schema: {type: string}
+      example: /production/shared/
     Configsync-Parent:
       name: Configsync-Parent
       in: header
@@ -276,13 +317,21 @@ components:
     Configsync-Candidate:
       description: The commit of a rollout's candidate, which may be withdrawn. Absent if the version is live.
       schema: {type: string}
+    Configsync-Candidate-TTL:
+      description: The seconds for which a canary may keep the candidate without another response. This is the source's `selectionTTL`.
+      schema: {type: integer, minimum: 0}
+    Configsync-Live:
+      description: |
+        The tag of the current live version, sent with a candidate. When the candidate expires, return to your last live
+        version only if its ETag contains this tag, since an older one may have a rotated secret.
+      schema: {type: string}
     Configsync-Commit:
       description: |
         The full ID of the version's commit, in response to `Prefer: commit`. Absent while it is unknown, or if the relay's user
         may not read `/.configsync/sources/`. A later 304 may add it.
       schema: {type: string}
     Configsync-Types:
-      description: Present if the JSON types are guessed, because the relay's user may not read the type marks.
+      description: Present if the JSON types are guessed, because the relay's user may not read the type marks. The string "1.10" may then arrive as a number.
       schema: {type: string, const: guessed}
     Content-Encoding:
       description: Present if the body is compressed.
@@ -297,6 +346,8 @@ components:
         ETag: {$ref: "#/components/headers/ETag"}
         Configsync-Revision: {$ref: "#/components/headers/Configsync-Revision"}
         Configsync-Candidate: {$ref: "#/components/headers/Configsync-Candidate"}
+        Configsync-Candidate-TTL: {$ref: "#/components/headers/Configsync-Candidate-TTL"}
+        Configsync-Live: {$ref: "#/components/headers/Configsync-Live"}
         Configsync-Commit: {$ref: "#/components/headers/Configsync-Commit"}
         Configsync-Types: {$ref: "#/components/headers/Configsync-Types"}
         Content-Encoding: {$ref: "#/components/headers/Content-Encoding"}
@@ -319,6 +370,8 @@ components:
         ETag: {$ref: "#/components/headers/ETag"}
         Configsync-Revision: {$ref: "#/components/headers/Configsync-Revision"}
         Configsync-Candidate: {$ref: "#/components/headers/Configsync-Candidate"}
+        Configsync-Candidate-TTL: {$ref: "#/components/headers/Configsync-Candidate-TTL"}
+        Configsync-Live: {$ref: "#/components/headers/Configsync-Live"}
         Configsync-Commit: {$ref: "#/components/headers/Configsync-Commit"}
         Configsync-Stale: {$ref: "#/components/headers/Configsync-Stale"}
         Cache-Control: {$ref: "#/components/headers/Cache-Control"}
@@ -373,7 +426,7 @@ components:
         The relay has no replica yet, does not hold a secret of the prefix, can't authenticate the caller during an outage,
         is shutting down, or has reached a limit. At a limit, the message names the flag that raises it.
         The relay also gives 503 if it can't meet `minRevision` or `maxStale`, or if it is stale and its version may be
-        older than the client's.
+        older than the client's. A starting relay gives a canary 503 until its first attempt to reach the cluster ends.
       headers:
         Retry-After:
           description: Seconds to wait before a retry.
