@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Links the objects of a release build into two binaries: one that needs only glibc and libgcc, and a fully static
-# one. Writes them to dist/ with debug symbols, notices, SBOMs, a wheel and checksums. decisions/0023-release.md has the reasons.
+# one. Writes them to dist/ with debug symbols, notices, SBOMs, a wheel and checksums.
+# Documentation/decisions/releases.md#a-script-links-the-release has the reasons.
 # usage: release.sh [--check]   (--check only reports outdated components, before the build)
 set -euo pipefail
 cd "$(dirname "$0")/.."

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs a debug build with settings that shorten it and the tests; decision 0028 explains them.
+# Runs a debug build with settings that shorten it and the tests. Release and sanitizer builds don't use it.
 # They are all in the environment, which SwiftPM ignores, so a plain `swift build` can reuse the objects.
 # usage: with-debug-settings.sh swift build|test [ARGUMENT...]
 set -euo pipefail
@@ -28,20 +28,26 @@ if [ "$2" = build ]; then
   # The compilers spend much of their time on allocations and page faults.
   export LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always
   # SwiftPM passes a package's traits in the order of a set, and recompiles it whenever that changes.
+  # A plain `swift build` may therefore recompile such packages.
   export SWIFT_DETERMINISTIC_HASHING=1
 fi
 if [ "${DEBUG_INFO:-}" != full ]; then
   export CCC_OVERRIDE_OPTIONS="${CCC_OVERRIDE_OPTIONS:-#} s/^-g$/-gline-tables-only/"
 fi
 
-# Clang reads the standard headers of C++ once, not for each file of BoringSSL.
-# It refuses a precompiled header unless compiler, target and language options are those of the file at hand.
+# Over a third of a first build goes into the two copies of BoringSSL, in swift-nio-ssl and swift-crypto, and most of that into
+# the standard headers of C++. Precompiling those saves a sixth of the build. The alternatives are worse:
+# - `-fdelayed-template-parsing` saves less than half as much.
+# - Precompiling BoringSSL's own headers would nearly halve its time again, but its files depend on their order.
+# - Without swift-crypto, we would call BoringSSL's private interface, and swift-certificates and jwt-kit would still need it.
+# - No other package takes more than 7% of the time.
+# Clang refuses a precompiled header unless compiler, target and language options are those of the file at hand.
 clang=${CC:-$resources/../../bin/clang}
 mkdir -p .build
 if "$clang" -target "$(jq -r .target.triple <<<"$target")" -std=c++17 -fblocks -fPIC -fpch-instantiate-templates \
   -x c++-header Scripts/precompiled.hpp -o .build/precompiled.pch; then
   echo '-std=c++17 -include-pch <CFGDIR>/precompiled.pch' >.build/precompiled.cfg
-  # The edit replaces a flag that only files of C++ have.
+  # The edit replaces a flag that only files of C++ have. A package that stops asking for C++17 loses the gain.
   export CCC_OVERRIDE_OPTIONS="${CCC_OVERRIDE_OPTIONS:-#} s/^-std=c[+][+]17$/--config=.build/precompiled.cfg/"
 else
   echo "the headers of C++ could not be precompiled: the build takes longer" >&2

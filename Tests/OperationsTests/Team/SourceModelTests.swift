@@ -4,7 +4,8 @@ import TestSupport
 import Testing
 
 /// Random lives of a source, with the real reconciler, planner and console. The oracles are plain
-/// `git`, a compilation from scratch, and the table in decision 0073. Invariants:
+/// `git`, a compilation from scratch, and the four rules in
+/// Documentation/decisions/reconciler.md#a-rollback-goes-first. Invariants:
 ///
 /// 1. Unless a rollback is ahead of the branch, the live keys are those of the live commit.
 /// 2. Each live value traces to the commit that wrote it, and to its merger and pull request.

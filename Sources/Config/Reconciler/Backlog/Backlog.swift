@@ -4,7 +4,8 @@ import RecordModel
 /// The commits that wait on a source's branch, and the decision about what goes live next.
 ///
 /// It is not stored. Each run derives it from the branch and the rejections, so it survives restarts, and all
-/// reconcilers decide alike. Decision 0073 has the rules.
+/// reconcilers decide alike. The rules are in
+/// Documentation/decisions/reconciler.md#a-rollback-goes-first.
 struct Backlog {
   let baseline: Baseline
   /// The state of the live files.

@@ -4,7 +4,8 @@ import RecordModel
 /// The check that a trusted signer has vouched for everything that a commit would publish.
 ///
 /// The commit itself needs a trusted signature. Every other new commit needs one too, unless a trusted commit
-/// approves it by its ID, or its change has been undone. Decision 0048 has the reasons.
+/// approves it by its ID, or its change has been undone. The reasons are in
+/// Documentation/decisions/git.md#a-refused-commit-is-approved-by-its-id-or-reverted.
 struct SignatureCheck: Sendable {
   /// A step of the branch, with the commits in it that lack a trusted signature and an approval.
   private struct Entry {
