@@ -3,6 +3,8 @@
 usage: .build-etcd/clients/browser/bin/python Tests/Benchmarks/console.py
 
 Each screen is loaded three times by a new Chromium profile that is 50 ms away. The median counts.
+A screen may take a second, 3,000 elements, a response of 100 kB and 50 kB of compressed files.
+A search may take 200 ms.
 """
 
 import shutil

@@ -2,7 +2,7 @@
 """Measures Consul's KV reads at a relay, beside a single Consul server.
 
 Both get the same requests, without TLS, permissions or compression. A change is one transaction,
-which both sync to disk.
+which both sync to disk. The target is that a relay needs half of Consul's time.
 """
 
 import argparse

@@ -8,7 +8,7 @@ import Testing
     .deletingLastPathComponent().deletingLastPathComponent()
 
   /// Modules that each target may import, besides the standard library and `Synchronization`. A new
-  /// entry is a decision: add it to ARCHITECTURE.md too.
+  /// target also needs a line in ARCHITECTURE.md.
   private static let imports: [String: Set<String>] = [
     "BinaryCoding": ["CChecksum", "CSearch"],
     "TextCoding": ["Foundation"],
@@ -204,7 +204,7 @@ import Testing
   ]
   private static let fileLines = 400
   private static let functionLines = 60
-  /// Words that say nothing in the name of a type (STYLE.md, section 5).
+  /// Words that say nothing in the name of a type (CONTRIBUTING.md, "Names and comments").
   private static let bannedWords = [
     "Manager", "Helper", "Util", "Processor", "Common", "Context",
   ]
@@ -351,7 +351,7 @@ import Testing
     }
   }
 
-  /// STYLE.md, 7.1: a comment that begins with such a word leaves out the thing's own noun.
+  /// A comment that begins with such a word leaves out the thing's own noun.
   @Test func docCommentsNameTheirThing() throws {
     let vague = /^ *\/\/\/ (What|Who|Whoever|Those|One|Of|Nobody|Somebody)\b/
     for folder in ["Sources", "Tests"] {

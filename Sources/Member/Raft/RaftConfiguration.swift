@@ -65,7 +65,8 @@ package struct RaftRecovery: Sendable {
   package var membership: PlacedMembership
   /// Former end of the log, if the disk has lost entries. Until a leader has proved that the log is
   /// complete up to there again, this member does not campaign, and refuses its vote to a candidate
-  /// whose log is older than that (`Documentation/internals/raft.md`, Damage).
+  /// whose log is older than that (`Documentation/internals/raft.md`, "A log that has lost its
+  /// end").
   package var lost: SnapshotMark?
 
   package init(

@@ -16,6 +16,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   }
 
   /// The person who applied a commit during a freeze or without its review, and the reason.
+  /// For a revert that passed a freeze, they are its author and `rollbacks: always`.
   public struct Override: Hashable, Sendable, Codable {
     public var by: String
     public var reason: String

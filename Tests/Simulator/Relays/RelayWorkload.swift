@@ -2,7 +2,20 @@ import Store
 
 /// A tree of relays with clients, under writes, compactions, restores, broken streams and crashes.
 ///
-/// Documentation/internals/testing.md lists the invariants.
+/// This workload and those beside it check these invariants:
+///
+/// 1. A relay's keys at a revision are the cluster's keys at that revision.
+/// 2. A watch gets exactly the cluster's changes, in order, and never goes back.
+/// 3. A linearizable read never gets a state from before it began.
+/// 4. A summary never counts an instance as ready that is not.
+/// 5. After the faults, every relay and client catches up, and the summary shows all instances as
+///    ready.
+/// 6. No HTTP client or running relay goes back, except after a restore. A relay takes a stale
+///    parent's keys if they are newer.
+/// 7. A relay never discards its replica, and an empty cluster never replaces it.
+/// 8. Only a canary's own requests answer a roll call. It keeps its identity across relays, can
+///    tell a candidate from a live version, and its exit, crash or last rejection is reported as
+///    such.
 final class RelayWorkload {
   private static let faultySteps: Int = 3_000
   /// Steps without faults within which every relay and client must have caught up.

@@ -3,6 +3,17 @@ import RecordModel
 
 /// The invariants of rollouts, which are checked after every revision. They compare the store with
 /// the branch and with the true time, and share no decision with the reconciler.
+///
+/// 1. The live keys are those of the head.
+/// 2. A staged commit is applied only as a way back, by a recorded skip, or after a canary has
+///    accepted it and an operator has given every approval.
+/// 3. No commit is both rejected and applied.
+/// 4. An instance always has its prefixes as of one commit.
+/// 5. A selection takes no more instances than the steps so far allow.
+/// 6. The counted bake time never exceeds the healthy time, allowing for drift.
+/// 7. A value that every consumer rejects or crashes on, or that fails a check, never passes.
+/// 8. A rollout is withdrawn only for a cause. After the faults every rollout ends, and no
+///    candidate or marker outlives it.
 // Unchecked: a simulation runs in one thread.
 final class RolloutChecks: @unchecked Sendable {
   typealias Keys = RolloutBranch.Keys
