@@ -82,8 +82,8 @@ format: ## Format the Swift, Python and JavaScript code.
 	@cd Sources/Console/Web && ../../../.build-check/bin/biome check --write --linter-enabled=false . >/dev/null
 	@cd Clients/node && ../../.build-check/bin/biome check --write --linter-enabled=false . >/dev/null
 
-docs: ## Build the manual as a site with search in .build-docs/site. A broken link fails it.
-	@Scripts/docs.sh
+docs: $(if $(PROGRAM),,build) ## Build the manual as a site with search in .build-docs/site. A broken link fails it. PROGRAM=BINARY skips the build.
+	@Scripts/docs.sh $(if $(PROGRAM),$(abspath $(PROGRAM)),$(DEBUG_BINARY))
 
 setup: ## Install every program that CI uses.
 	@Scripts/setup.sh

@@ -18,6 +18,7 @@ cp "$program.notices.txt" "$source/notices.txt"
 "$program" completion bash | sed '1{/^#!/d}' >"$source/bash/configsync"
 "$program" completion zsh >"$source/_configsync"
 "$program" completion fish >"$source/configsync.fish"
+Scripts/commands.py "$program" >"$source/Documentation"/reference/commands.md
 Packaging/man_pages.py "$program" "$source/man"
 sed -i "1a Maintainer: $maintainer" "$source/debian/control"
 bundled=$(jq -r '[.components[].properties[]? | select(.name == "debian:source").value] | unique | join(", ")' "$program.cdx.json")

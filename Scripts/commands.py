@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Prints the manual's page of commands, made from the program's own help.
 
-usage: commands.py CONFIGSYNC > Documentation/reference/commands.md
+usage: commands.py CONFIGSYNC
+
+`make docs` and the Debian package add it to the reference.
 """
 
 import json
@@ -13,22 +15,8 @@ from typing import Any
 
 INTRODUCTION = """# Commands
 
-`Scripts/commands.py` generates this page from `--help`, and a test checks that it is current.
-
-## Exit codes
-
-| code | meaning |
-| --- | --- |
-| 0 | success, or yes |
-| 1 | no: invalid, refused, different, drifted, or not found |
-| 2 | unknown: wrong usage, an unreadable file or repository, or no cluster |
-| 3 | something would change (only `plan --detailed-exitcode`) |
-
-## Output
-
-`-o json` prints one JSON object with named lists. `log`, `blame` and `history` print a list
-instead, and `watch` and `lease keep-alive` print one object per line. A value that is not UTF-8 is
-`{"base64": "…"}`. Times are in UTC.
+This page has the `--help` of every command. [Command line](cli.md) has the exit codes, and what the
+commands have in common.
 
 ## Environment variables
 

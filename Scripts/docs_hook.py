@@ -16,6 +16,8 @@ from mkdocs.structure.pages import Page
 ROOT = Path(__file__).resolve().parent.parent
 MANUAL = ROOT / "Documentation"
 OUTSIDE = "project"
+# docs.sh generates this page.
+COMMANDS = "reference/commands.md"
 # Code is matched too, so that what looks like a link inside it is left alone.
 CODE_OR_LINK = re.compile(
     r"^ *```.*?^ *```$|`[^`\n]+`|\]\((?!\w+:|/)(?P<path>[^)\s#]+)", re.MULTILINE | re.DOTALL
@@ -63,12 +65,17 @@ def on_config(config: MkDocsConfig) -> None:
             {title: uri_of(target_of(link, MANUAL / "README.md"))}
             for title, link in CONTENTS_ROW.findall(section)
         ]
+        heading = section.partition("\n")[0]
+        if heading == "Reference":
+            pages.append({"Commands": COMMANDS})
         if pages:
-            config.nav.append({section.partition("\n")[0]: pages})
+            config.nav.append({heading: pages})
 
 
 def on_files(files: Files, config: MkDocsConfig) -> None:
-    """Adds the link targets outside the manual, and those that they link to in turn."""
+    """Adds the commands, the link targets outside the manual, and those that they link to."""
+    commands = (ROOT / ".build-docs/commands.md").read_text()
+    files.append(File.generated(config, COMMANDS, content=commands))
     origins.clear()
     pending = list(MANUAL.rglob("*.md"))
     while pending:

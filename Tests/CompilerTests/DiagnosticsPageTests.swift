@@ -12,7 +12,7 @@ struct DiagnosticsPageTests {
     <!-- Generated from `FindingGuide` by `UPDATE_FIXTURES=1 make test ONLY=Compiler`. -->
 
     A code never changes its meaning. An error refuses the commit; a warning or a note doesn't. Ambiguous text, lost overrides
-    and plaintext secrets are errors only in [the commit that adds them](validation-rules.md), and warnings once they are live. Lines and columns count from 1, and
+    and plaintext secrets are errors only in [the commit that adds them](validation.md), and warnings once they are live. Lines and columns count from 1, and
     columns count Unicode scalars. Examples use default settings unless they show `configsync.yaml`; those for schemas share the
     one of [`schema.type`](#schematype).
     """
