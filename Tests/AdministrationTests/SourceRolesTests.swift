@@ -1,4 +1,5 @@
 import Administration
+import ConfigModel
 import ConfigSyncClient
 import Testing
 

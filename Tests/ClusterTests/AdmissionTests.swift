@@ -53,7 +53,7 @@ private struct Members {
           running.contains(witness)
           ? admissions[witness]?.witness(claim, state: witnessState, started: names) : nil
         admissions[id]?.receive(
-          testimony.map(ClaimResponse.testimony) ?? .unreachable, to: claim, state: ownState)
+          testimony.map(ClaimResponse.testimony) ?? .unreachable, to: claim)
       }
     }
   }
