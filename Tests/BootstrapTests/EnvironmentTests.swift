@@ -23,11 +23,11 @@ struct EnvironmentTests {
     return state
   }
 
-  @Test func aStateWithoutTheFlagsKeepsTheReleasedFormat() throws {
+  @Test func aStateWithoutTheFlagsLacksTheirFields() throws {
     var state = try state()
     try BootstrapRequest().updateSource(of: &state, repositoryName: "acme")
     let text = String(decoding: try JSONEncoder().encode(state), as: UTF8.self)
-    #expect(state.source == "acme" && state.version == 1)
+    #expect(state.source == "acme" && state.version == 3)
     #expect(!["only", "secretRepository", "sealTo"].contains { text.contains($0) })
   }
 
@@ -35,7 +35,7 @@ struct EnvironmentTests {
     var state = try stagingState()
     try BootstrapRequest().updateSource(of: &state, repositoryName: "acme")
     #expect(try state == stagingState())
-    #expect(state.secretRepository == "acme" && state.version == 2)
+    #expect(state.secretRepository == "acme" && state.version == 3)
   }
 
   @Test func aRunningSourceCannotBeRenamed() throws {

@@ -32,6 +32,7 @@ struct AccessBindingTests {
       "bindings:\n- role: web\n  identities:\n  - bob  # Team\n",
       "bindings:\n  - role: api\n    identities:\n      # Team\n      - bob",
       "bindings: [{role: web, identities: [bob]}, {role: api, identities: [bob]}]\n",
+      "bindings: [{\"role\": \"api\", \"identities\": [\"bob\"]}]\n",
     ], ["\n", "\r\n"])
   func anIdentityIsBoundOnceAndTheRestStays(bindings: String, lineBreak: String) throws {
     let text: String = (Self.roles + bindings).replacing("\n", with: lineBreak)
@@ -51,7 +52,6 @@ struct AccessBindingTests {
     "", "bindings: []\n", "bindings:\n  - {role: web, identities: [bob]}\n",
     "bindings:\n  - {role: api, identities: [bob]}\n",
     "bindings:\n  - role: api\n    identities: [bob]\n",
-    "bindings: [{\"role\": \"api\", \"identities\": [\"bob\"]}]\n",
   ])
   func eachIdentityHasItsOwnLineInSortedOrder(bindings: String) throws {
     var file = try EditableFile(
