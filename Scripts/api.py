@@ -4,7 +4,8 @@
 usage: api.py [--update] [BUILD_DIRECTORY]
 
 swift-api-digester compares the modules of a debug build, by default this checkout's, with the
-baselines in Tests/API. With --update, the baselines are rewritten from that build instead.
+baselines in Tests/API. intended-breaks.txt there lists the changes that have an upgrade step in the
+changelog. With --update, the baselines are rewritten from that build, and that list is emptied.
 """
 
 import argparse
@@ -19,6 +20,7 @@ from typing import Any, TypeAlias
 from products import ROOT, products
 
 BASELINES = ROOT / "Tests/API"
+INTENDED_BREAKS = BASELINES / "intended-breaks.txt"
 PRODUCTS = ["ConfigSyncClient", "ConfigSyncProvider"]
 # Modules that the products import publicly. Only the types that the products' API refers to count.
 DEPENDENCIES = ["Identity", "StoreModel"]
@@ -107,6 +109,7 @@ def update(build: Path, scratch: Path) -> None:
     for module, api in (products | dependencies).items():
         text = json.dumps(api, separators=(",", ":"))
         (BASELINES / f"{module}.json.gz").write_bytes(gzip.compress(text.encode(), mtime=0))
+    INTENDED_BREAKS.write_text("")
 
 
 def main() -> int:
@@ -128,6 +131,8 @@ def main() -> int:
                 released = json.loads(gzip.decompress(baseline.read_bytes()))
                 found = breaking_changes(released, dump(build, module, scratch), scratch)
                 changes += [f"{module}: {line}" for line in found]
+    intended = INTENDED_BREAKS.read_text().splitlines()
+    changes = [change for change in changes if change not in intended]
     for change in changes:
         print(f"error: {change}")
     print(f"api: {len(changes)} breaking changes since the last release")
