@@ -18,6 +18,7 @@ INTERPOLATION = r"\\#?\(((?:[^()]|\((?:[^()]|\([^()]*\))*\))*)\)"
 SAMPLES = {
     r"BackupRecord|Self\.key": "/.configsync/backup",
     r"^flag$": "",
+    r"^release$": "reject --undo HEAD",
     r"^option$": "--source acme",
     r"^given$": "--only /production/",
     r"serial": "1f",
