@@ -36,7 +36,9 @@ struct RollbackCommand: AsyncParsableCommand {
         configsync rollback --emergency --reason 'incident 42'
       """)
 
-  @Argument(help: "The commit or revision to revert. Default: the latest change.")
+  @Argument(
+    help:
+      "The commit or revision to revert. Default in a terminal or with --yes: the latest change.")
   var commit: String?
 
   @Option(
