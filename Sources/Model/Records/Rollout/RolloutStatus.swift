@@ -115,8 +115,8 @@ package struct RolloutStatus: Hashable, Sendable, Encodable {
           : record.prefixes.contains { $0.faults?.pausedUntil != nil }
             ? "read the canaries' logs. The rollout starts again or fails automatically"
             : "see 'configsync rollout status --source \(source)', then restore the missing "
-              + "signal, or run 'configsync rollout abort' or 'configsync rollout promote \(commit) --skip'"
-      )
+              + "signal, or run 'configsync rollout abort' or "
+              + "'configsync rollout promote \(commit) --skip --reason TEXT'")
     }
     return HealthProblem(
       cause: .rolloutFailed, source: source,
