@@ -6,7 +6,7 @@
 source "${0%/*}/remote.sh"
 size=1
 for repository in "$url" .; do
-  start() { background run "$program" run --repo "$repository" --source acme --interval 100ms --lease-ttl 0; }
+  start() { background run "$program" run --repo "$repository" --source acme --rev main --interval 100ms --lease-ttl 0; }
   # The runtime may trap at any time while no descriptor is free. A supervisor then restarts the daemon.
   recovers() {
     if ! kill -0 "${pids[run]}"; then

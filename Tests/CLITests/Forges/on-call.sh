@@ -27,10 +27,9 @@ for style in merge squash rebase; do
   gitea_merge ada ada/config "$number" "$style"
   eventually has /production/api/replicas 4
   case $style in
-    merge) expected="cy@example.com ada@example.com #$number" ;;
+    merge | rebase) expected="cy@example.com ada@example.com #$number" ;;
     # Gitea makes the person who opened the pull request the author of a squash.
     squash) expected="ada@example.com null #$number" ;;
-    rebase) expected="cy@example.com ada@example.com null" ;;
   esac
   same "$(configsync blame /production/api/replicas -o json | jq -r '.[0].change | "\(.email) \(.mergerEmail) \(.pullRequest)"')" "$expected"
 

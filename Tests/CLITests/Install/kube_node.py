@@ -112,6 +112,9 @@ class Pod:
         """Returns a container's environment, which is read again at each start."""
         result = {"PATH": "/image:/usr/sbin:/usr/bin", "HOME": "/var/lib/configsync"}
         result |= {"KUBERNETES_SERVICE_HOST": "10.77.0.1", "KUBERNETES_SERVICE_PORT": sys.argv[1]}
+        # Without FORMER, the current binary stands in for a release that needed no permissions.
+        if str(container["image"]).endswith(":former"):
+            result["CONFIGSYNC_INSECURE"] = "true"
         for source in container["envFrom"]:
             kind = "secrets" if source["secretRef"] else "configmaps"
             reference = source["secretRef"] or source["configMapRef"]
