@@ -68,6 +68,16 @@ private let web: String = "/production/web/"
       try (fleet.record.phase, fleet.record.commits.map(\.commit)) == (.passed, [Fleet.commit(1)]))
   }
 
+  @Test func aLaterCommitsSetbackLeavesTheBatchWithIt() async throws {
+    var fleet = try Fleet(steps: [Fleet.step(1)], changes: [[Fleet.api], [web]], count: 1)
+    try fleet.start(20, following: [web])
+    try await fleet.run(seconds: 5)
+    try fleet.crash(20)
+    try await fleet.run(seconds: 120)
+    #expect(
+      try (fleet.record.phase, fleet.record.commits.map(\.commit)) == (.passed, [Fleet.commit(1)]))
+  }
+
   @Test func anApprovedCommitDoesNotWaitForTheNextApproval() async throws {
     var fleet = try Fleet(
       steps: [Fleet.step(1, approval: true)], changes: [[Fleet.api], [web]], count: 1)

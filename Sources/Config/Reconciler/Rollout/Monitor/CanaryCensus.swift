@@ -11,6 +11,8 @@ struct CanaryCensus {
     /// Nil if the prefix would show several commits.
     var commit: CommitID?
     var isStaged: Bool
+    /// True if its commit has left the batch.
+    var isDeferred: Bool = false
     /// The instances, those that have run the candidate longest first.
     var instances: [Instance] = []
     /// The canary processes that have outlived their records during this attempt.
@@ -93,7 +95,8 @@ struct CanaryCensus {
     for (var group, processes) in found {
       // The prefix of a deferred commit keeps a selection, which selects no one.
       guard rollout.deferred?.contains(where: { $0.commit == group.commit }) != true else {
-        groups.append(Group(prefix: group.prefix, commit: group.commit, isStaged: false))
+        groups.append(
+          Group(prefix: group.prefix, commit: group.commit, isStaged: false, isDeferred: true))
         continue
       }
       group.add(processes, except: torn, onceHealthy: onceHealthy, by: evidence)

@@ -30,6 +30,8 @@ struct FaultVerdicts {
   mutating func observe(_ census: inout CanaryCensus, evidence: inout BakeEvidence, at now: Int64)
     -> [RolloutFault]
   {
+    // The faults of a commit that has left the batch say nothing about the remaining ones.
+    for group in census.groups where group.isDeferred { verdicts[group.prefix] = nil }
     // The instances that a relay has not named would seem to have exited.
     let failures: [RolloutFault] = census.groups.filter { $0.terseRelay == nil }.compactMap {
       self[$0].observe($0, of: census.rollout, evidence: &evidence, at: now)
