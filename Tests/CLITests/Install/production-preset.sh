@@ -190,7 +190,7 @@ retry has_granted
 retry says 1 'lacks an emergency rollback' as_member check
 says 1 "permissions are the snapshot's" as_member check
 retry says 0 'admits no new caller' curl -sS --cacert ca.crt -H 'Authorization: Bearer new' https://configsync-relay.acme.svc:2391/config/v1/production/api/
-retry says 1 "run 'configsync login'" configsync get /production/billing/password
+retry says 1 "run 'configsync login --context prod'" configsync get /production/billing/password
 log_in
 retry has /production/billing/password '(sealed)'
 says 0 "permissions are the snapshot's" as_member resume --reason restored

@@ -45,32 +45,39 @@ eventually history_is api-1 v1 rejected v1 rejected v1
 revert "$head"
 all_run_head
 
-# It is killed three times during a trial, and each time it starts again on the candidate.
+# It is killed whenever it runs the candidate, until the third setback. Kills that are close together count as one.
+crashes_enough() {
+  if record_is '.prefixes[0].faults.setbacks' 3; then return; fi
+  runs api-1 v3 || return
+  stop api-1
+  : >"$work/api-1.log"
+  start_python api-1
+  false
+}
 ends relay 0 TERM
 start_edge 10s
 eventually curl -fs "$url"
 all_run_head
 propose v3
-for setbacks in 1 2 3; do
-  eventually runs api-1 v3
-  stop api-1
-  : >"$work/api-1.log"
-  start_python api-1
-  eventually record_is '.prefixes[0].faults.setbacks' $setbacks
-done
+eventually crashes_enough
 eventually record_is '"\(.failure.commit) \(.failure.signal)"' "$head crashed"
 eventually is_clean
 eventually runs api-1 v1
 revert "$head"
 all_run_head
-for name in api-{2..4}; do history_is "$name" v1; done
+for name in api-{3..4}; do history_is "$name" v1; done
+# If the reconciler has seen the reload before the first crash, the service has got one extra canary.
+extra=()
+if grep -q 'version v3,' "$work/api-2.log"; then extra=(v3 v1); fi
+eventually history_is api-2 v1 "${extra[@]}"
 
 # A good commit is promoted after both steps.
 propose v4
 eventually runs api-1 v4
 all_run_head
 runs api-1 v4
-for name in api-{2..4}; do history_is "$name" v1 v4; done
+history_is api-2 v1 "${extra[@]}" v4
+for name in api-{3..4}; do history_is "$name" v1 v4; done
 
 # The watcher reports events in order, so the live keys had no earlier change.
 eventually watched_is /production/api/version=v4
