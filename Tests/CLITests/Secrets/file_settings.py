@@ -120,8 +120,8 @@ WRITTEN: dict[str, str] = {
 OTHER: frozenset[str] = frozenset(
     """
     <directory> <file> <files> <folder> <key> <names> <path> <pattern> <plan> <prefix>
-    <key|file> <value-path>
-    check clone explain format from include layout log mode owner path prefix repo secret syntax template
+    <key|file> <value-path> layout
+    check clone explain format from include log mode owner path prefix repo secret syntax template
     auth-token-ttl client-cert-allowed-hostname client-cert-user git-user initial-cluster-token
     new-password password peer-cert-allowed-cn peer-cert-allowed-hostname secret-refresh
     secret-repository listen-client-urls signal operator-without-secrets
