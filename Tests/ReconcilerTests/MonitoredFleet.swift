@@ -209,6 +209,8 @@ struct MonitoredFleet {
 
   /// Lets the monitor and the instances react to each other while no time passes.
   mutating func settle(rounds: Int = 5) async throws {
+    // A model never suspends otherwise, and would starve the tests beside it until their tokens expire.
+    await Task.yield()
     for _ in 0..<rounds {
       let poll: RolloutMonitor.Poll = await monitor.poll()
       hasWokenLoop = hasWokenLoop || poll.wakesLoop
