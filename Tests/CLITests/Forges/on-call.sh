@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # tier: slow
 # needs: gitea
+# timed: a commit waits only 2 s for Gitea's record of its pull request
 # With a real Gitea and a protected branch: the audit trail names the author of a bad change, for each kind of merge,
 # and an on-call engineer who owns nothing undoes it with two commands.
 # shellcheck source=Tests/CLITests/scenario.sh
