@@ -8,14 +8,15 @@ source "${0%/*}/../scenario.sh"
 
 echo 'pool: 1' >api.yaml
 serve && publish
-size() { echo "$(configsync get --prefix /.configsync/consumers/ --keys-only | wc -l) $(etcdctl lease list | tail -n +2 | wc -l)"; }
+# The log of faults has its own limit, and one lease.
+size() { echo "$(configsync get --prefix /.configsync/consumers/ --keys-only | grep -vc /fault-) $(etcdctl lease list | tail -n +2 | wc -l)"; }
 job() { configsync exec --prefix /api/ --instance "$1" --record-ttl 5s -- true 2>>"$work/job.log"; }
 job cron
 says 0 completed configsync get --prefix /.configsync/consumers/api/@recent/completed
 for _ in {1..10}; do job cron; done
 # A job that exits while its record's lease is being granted leaves that lease to expire.
-has_two_keys_and_a_lease() { same "$(size)" '2 1'; }
-eventually has_two_keys_and_a_lease
+has_two_keys_and_two_leases() { same "$(size)" '2 2'; }
+eventually has_two_keys_and_two_leases
 
 background web "$program" render --prefix /api/ --instance web --out "$work/web.json" --record-ttl 10s
 rollout /api/ >/dev/null
