@@ -102,7 +102,8 @@ def run(scenarios: list[Scenario], binary: Path, width: int) -> Results:
     """Runs the scenarios whose tools are available, `width` at a time, and skips the others."""
     results = Results()
     waiting: deque[Scenario] = deque()
-    for scenario in scenarios:
+    # A long scenario that started late would run on alone after all others.
+    for scenario in sorted(scenarios, key=lambda each: not each.is_long):
         if missing := scenario.missing_tools():
             results.skipped[scenario.name] = f"It needs {', '.join(missing)}."
         else:

@@ -18,6 +18,7 @@ DIRECTORY = ROOT / "Tests/CLITests"
 TIERS = ("quick", "integration", "slow")
 HEADER = re.compile(
     r"#!.*\n# tier: (?P<tier>.+)\n# needs: (?P<needs>.+)\n(?P<timed># timed: \S.*\n)?"
+    r"(?P<long># long: \S.*\n)?"
 )
 # The first line of a file that scenarios only source.
 LIBRARY = "# shellcheck shell=bash\n"
@@ -35,6 +36,7 @@ class Scenario:
     tier: str
     needs: tuple[str, ...]
     is_timed: bool
+    is_long: bool
 
     def missing_tools(self) -> list[str]:
         """Returns the tools that the scenario needs, and that this machine lacks."""
@@ -56,7 +58,9 @@ def parse(name: str, text: str) -> Scenario:
         raise HeaderError(f"unknown tool '{unknown[0]}'. Scripts/scenario_tools.py lists the tools")
     if re.search(r"^# timed\b", text[header.end() :], re.MULTILINE):
         raise HeaderError("'# timed: LIMIT' must follow '# needs:', and name the limit")
-    return Scenario(name, header["tier"], needs, is_timed=header["timed"] is not None)
+    return Scenario(
+        name, header["tier"], needs, is_timed=bool(header["timed"]), is_long=bool(header["long"])
+    )
 
 
 def find(directory: Path = DIRECTORY) -> list[Scenario]:

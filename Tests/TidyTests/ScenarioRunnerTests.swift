@@ -42,6 +42,20 @@ import Testing
     #expect(result.output.hasPrefix("Tests/CLITests/New/bad.sh:1: error: \(error)"))
   }
 
+  /// Only two timed scenarios run at once, so the first two would wait in vain if the long one came last.
+  @Test func aLongScenarioStartsFirst() throws {
+    let header: String = "# tier: quick\n# needs: none\n# timed: 1 s"
+    let mark: String = project.path + "/started"
+    for name in ["A/one", "A/two"] {
+      try project.addScenario(name, header: header, commands: "eventually test -e \(mark)")
+    }
+    try project.addScenario(
+      "B/long", header: header + "\n# long: an hour", commands: "touch \(mark)")
+    let result: RunnerProject.Outcome = try project.run(["quick"])
+    #expect(result.status == 0, "\(result.output)")
+    #expect(passed(in: result).count == 3)
+  }
+
   @Test func aFilterRunsOneScenarioOfAnyTier() throws {
     try project.addScenario("A/one", header: "# tier: slow\n# needs: none")
     try project.addScenario("A/one-more")

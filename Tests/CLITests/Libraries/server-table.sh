@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # tier: slow
 # needs: namespaces node python:workers redis-server
+# long: over half an hour
 # One table holds for every real server. A good commit passes while workers are recycled, the canary restarts and a bad
 # request crashes a worker. A value fails if workers crash, are killed, reach the server's own limit, or can't start.
 # SERVERS selects some of them.
