@@ -80,6 +80,12 @@ struct ClusterPoll: Sendable {
     let evidence: CommitEvidence = try await records.evidence(
       of: checkout?.head?.text ?? wait.commit, in: status,
       searching: after.map(RecordReader.CarrierSearch.after) ?? .recent)
+    // The first commit has arrived between the two reads. Without a head, the status lacks the source's filter.
+    if status.head == nil, evidence.entry != nil,
+      let current: SourceStatus = try await records.status(of: status.name), current.head != nil
+    {
+      return try await self.report(of: current, under: prefix, in: records)
+    }
     searched[status.name] = evidence.entry.map { $0.revision - 1 } ?? status.head?.revision
     var report = SourceReport(
       evidence, under: prefix,
