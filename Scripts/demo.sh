@@ -71,8 +71,6 @@ start_member() { # INDEX
 cp -r "$project/fixtures/shop" "$work"
 cd "$work/shop"
 file=config/production/checkout.yaml
-# As in a repository from `init`, a rollback may go ahead of commits that wait.
-echo 'rollbacks: always' >>configsync.yaml
 git init -q -b main
 git config user.name Ada
 git config user.email ada@example.com

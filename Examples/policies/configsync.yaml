@@ -6,4 +6,3 @@ files:
 schemas: enforce
 formats: enforce
 policies: [rules/*.jsonnet]
-rollbacks: always

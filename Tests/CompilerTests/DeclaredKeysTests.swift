@@ -129,7 +129,7 @@ struct DeclaredKeysTests {
     let trees: [SourceTree] = ["a: 1", "a: 9"].map {
       tree(
         declaring: "", files: ["x.yaml": $0, ".rules/p.jsonnet": policy],
-        settings: "rollbacks: exempt")
+        settings: "")
     }
     var history = CommitHistory(by: nil) { $0 == 1 ? trees[0] : nil }
     #expect(compile(trees[1], after: history).diagnostics.summary == "error policy.violation")

@@ -11,7 +11,7 @@ struct FormatEnforcementTests {
   ) -> Compilation {
     let settings: String = """
       schemas: enforce
-      formats: \(enforcing ? "enforce" : "warn")
+      \(enforcing ? "formats: enforce" : "")
       files: [{match: a.yaml, schema: .a.json}]
       """
     return compileValues(

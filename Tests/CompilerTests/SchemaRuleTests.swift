@@ -6,11 +6,11 @@ import Testing
 struct SchemaRuleTests {
   private func summary(of files: [String: String], rules: String, mode: String) -> String {
     reviewedDiagnostics(
-      of: configuredTree(settings: "schemas: \(mode)\nfiles: \(rules)", files: files)
+      of: configuredTree(settings: "\(mode)\nfiles: \(rules)", files: files)
     ).summary
   }
 
-  @Test(arguments: [("warn", "warning"), ("enforce", "error")])
+  @Test(arguments: [("", "warning"), ("schemas: enforce", "error")])
   func everyMatchingSchemaApplies(mode: String, severity: String) {
     let files: [String: String] = [
       "prod/api.yaml": "{$schema: ../.own.json, size: six}", "any.json": "{}",
@@ -42,12 +42,12 @@ struct SchemaRuleTests {
   }
 
   @Test(arguments: [
-    ("warn", 1, "warning schema.publishes"), ("enforce", 0, "warning config.unused"),
+    ("", 1, "warning schema.publishes"), ("schemas: enforce", 0, "warning config.unused"),
   ])
   func aSchemaPublishesNothingSilently(mode: String, keyCount: Int, expected: String) {
     let tree: SourceTree = configuredTree(
       settings:
-        "schemas: \(mode)\nfiles: [{match: '*/api.yaml', schema: s.json}, {match: 'private/*', ignore: true}]",
+        "\(mode)\nfiles: [{match: '*/api.yaml', schema: s.json}, {match: 'private/*', ignore: true}]",
       files: ["private/api.yaml": "token: a", "s.json": "{}"])
     #expect(compileValues(tree).keySpace?.count == keyCount)
     #expect(reviewedDiagnostics(of: tree).summary == expected)
@@ -57,7 +57,7 @@ struct SchemaRuleTests {
     #expect(
       summary(
         of: ["a.yaml": "v: 1"],
-        rules: "[{match: '*', nulls: keep}, {match: a.yaml, encode: document}]", mode: "warn")
+        rules: "[{match: '*', nulls: keep}, {match: a.yaml, encode: document}]", mode: "")
         == "warning config.unused")
   }
 
@@ -79,8 +79,8 @@ struct SchemaRuleTests {
       "a.properties": "pool=" + text, "s.json": #"{"properties": {"pool": \#(rule)}}"#,
     ]
     let rules: String = "[{match: a.properties, syntax: properties, schema: s.json}]"
-    #expect(summary(of: files, rules: rules, mode: "warn") == byDefault)
-    #expect(summary(of: files, rules: rules, mode: "enforce") == enforced)
+    #expect(summary(of: files, rules: rules, mode: "") == byDefault)
+    #expect(summary(of: files, rules: rules, mode: "schemas: enforce") == enforced)
   }
 
   @Test func aQuotedNumberInYAMLStaysAString() {
@@ -88,7 +88,7 @@ struct SchemaRuleTests {
       "a.yaml": "pool: '5'", "s.json": #"{"properties": {"pool": {"type": "integer"}}}"#,
     ]
     #expect(
-      summary(of: files, rules: "[{match: a.yaml, schema: s.json}]", mode: "enforce")
+      summary(of: files, rules: "[{match: a.yaml, schema: s.json}]", mode: "schemas: enforce")
         == "error schema.type")
   }
 

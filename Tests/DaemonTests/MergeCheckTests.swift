@@ -90,8 +90,7 @@ struct MergeCheckTests {
     let live: String = try start(["a.yaml": "x: 2\n"])
     let held: String = "but a freeze holds it until 2033-05-18T05:00:00Z"
     try git.run("revert", "--no-edit", "HEAD")
-    #expect(
-      try await status(live: live, at: 2_000_003_600).contains(held) == (rollbacks == "checked"))
+    #expect(try await !status(live: live, at: 2_000_003_600).contains(held))
     try git.commit(["a.yaml": "x: 3\n"], "Change")
     #expect(try await status(live: live, at: 2_000_003_600).contains(held))
     #expect(try await !status(live: live, at: 2_000_000_000).contains("freeze"))

@@ -181,12 +181,12 @@ struct MistakeTests {
     #expect(try await source.push(source.bad, "Change " + others.joined()) == [row.code])
     if let waiver: Waiver = row.code.waiver {
       #expect(try await source.push(source.bad, "Confirm " + waiver.tag) == [])
+      #expect(try await source.gate.target.content == values(withMistakeOf: row))
     } else {
       var files: [String: String] = source.bad
       files["configsync.yaml"]? += "\nschemas: warn\nformats: warn\n"
-      #expect(try await source.push(files) == [])
+      #expect(try await source.push(files) == [row.code], "the retired values lift nothing")
     }
-    #expect(try await source.gate.target.content == values(withMistakeOf: row))
   }
 
   @Test(arguments: rows)

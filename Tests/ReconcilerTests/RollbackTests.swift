@@ -4,10 +4,8 @@ import Testing
 
 @testable import Reconciler
 
-/// Tests of `rollbacks: exempt`.
+/// The rules that a return to earlier values passes, and those that it doesn't.
 struct RollbackTests {
-  private static let exempt: String = "rollbacks: exempt\n"
-  private static let checked: String = "rollbacks: checked\n"
   private static let doubling: String = """
     function(config, previous) [
       {key: key, message: 'more than doubled'} for key in std.objectFields(config)
@@ -21,7 +19,7 @@ struct RollbackTests {
     let target: ModelTarget = ModelTarget()
     var files: [String: String]
 
-    init(_ settings: String = exempt, policy: String = doubling, _ first: [String: String])
+    init(_ settings: String = "", policy: String = doubling, _ first: [String: String])
       async throws
     {
       files = [
@@ -50,21 +48,22 @@ struct RollbackTests {
     }
   }
 
-  @Test(arguments: [exempt, checked, ""])
-  func onlyTheSettingSubjectsARollbackToPolicies(_ settings: String) async throws {
+  @Test(arguments: ["exempt", "checked", "always"])
+  func noSettingSubjectsARollbackToPolicies(_ value: String) async throws {
+    let settings = "rollbacks: \(value)\n"
     var repository: Repository = try await Repository(settings, ["app.yaml": "n: 8"])
     #expect(try await repository.push(["app.yaml": "n: 1"]) == [])
     #expect(try await repository.push(["other.yaml": "m: 1"]) == [])
-    let isExempt: Bool = settings != RollbackTests.checked
-    #expect(try await repository.push(["app.yaml": "n: 8"]) == (isExempt ? [] : [.policyViolation]))
-    #expect(repository.target.content["/app/n"] == (isExempt ? "8" : "1"))
+    #expect(try await repository.push(["app.yaml": "n: 8"]) == [])
+    #expect(repository.target.content["/app/n"] == "8")
     #expect(
-      try await repository.review().diagnostics.map(\.severity) == [isExempt ? .note : .error])
+      try await repository.review().diagnostics.map(\.code)
+        == [.policyViolation] + (value == "always" ? [] : [.configUnused]))
   }
 
   @Test func commitsWithoutChangesDontAgeARevision() async throws {
     var repository = try await Repository(
-      RollbackTests.exempt, policy: "function(config, previous) []", ["app.yaml": "n: 8"])
+      policy: "function(config, previous) []", ["app.yaml": "n: 8"])
     let settings: String = "apiVersion: configsync/v1\nowners: {/: [a@b]}\nonCall: [ola@b]\n"
     #expect(try await repository.push(["app.yaml": "n: 1", "configsync.yaml": settings]) == [])
     for _ in 0...RollbackSearch.depth { _ = repository.source.commit(repository.files) }
@@ -75,7 +74,7 @@ struct RollbackTests {
   @Test(arguments: [("ola@b", "8"), ("eve@b", "1")])
   func onlyAnAuthorizedRevertPassesABrokenBranch(author: String, value: String) async throws {
     var repository = try await Repository(
-      "rollbacks: always\nowners: {/: [a@b]}\nonCall: [ola@b]\n", ["app.yaml": "n: 8"])
+      "owners: {/: [a@b]}\nonCall: [ola@b]\n", ["app.yaml": "n: 8"])
     #expect(try await repository.push(["app.yaml": "n: 1"]) == [])
     #expect(try await repository.push(["typo.yaml": "a: ["]) != [])
     _ = try await repository.push(["app.yaml": "n: 8"], by: author, saying: "Revert \"s\"")
@@ -85,19 +84,8 @@ struct RollbackTests {
     #expect(repository.target.content == ["/app/n": value])
   }
 
-  @Test func aCommitCantExemptItself() async throws {
-    var repository: Repository = try await Repository(Self.checked, ["app.yaml": "n: 8"])
-    #expect(try await repository.push(["app.yaml": "n: 1"]) == [])
-    let settings: String = repository.files["configsync.yaml", default: ""].replacing(
-      Self.checked, with: Self.exempt)
-    #expect(
-      try await repository.push(["app.yaml": "n: 8", "configsync.yaml": settings]) == [
-        .policyViolation
-      ])
-  }
-
   @Test func aRefusedValueWasNeverLive() async throws {
-    var repository: Repository = try await Repository(RollbackTests.exempt, ["app.yaml": "n: 1"])
+    var repository: Repository = try await Repository("", ["app.yaml": "n: 1"])
     #expect(try await repository.push(["app.yaml": "n: 8"]) == [.policyViolation])
     #expect(try await repository.push(["app.yaml": "n: 1"]) == [])
     #expect(try await repository.push(["app.yaml": "n: 8"]) == [.policyViolation])
@@ -106,14 +94,14 @@ struct RollbackTests {
 
   @Test func aNewValueCantRideAlong() async throws {
     var repository: Repository = try await Repository(
-      RollbackTests.exempt, ["app.yaml": "n: 8\nm: 1"])
+      "", ["app.yaml": "n: 8\nm: 1"])
     #expect(try await repository.push(["app.yaml": "n: 1\nm: 1"]) == [])
     #expect(try await repository.push(["app.yaml": "n: 8\nm: 2"]) == [.policyViolation])
   }
 
   @Test func invariantsAndOwnersStillApply() async throws {
     var repository: Repository = try await Repository(
-      RollbackTests.exempt + "owners: {/app/: [a@b]}\n", ["app.yaml": "n: 8"])
+      "owners: {/app/: [a@b]}\n", ["app.yaml": "n: 8"])
     #expect(try await repository.push(["app.yaml": "n: 1"]) == [])
     var other: Repository = repository
     #expect(try await other.push(["app.yaml": "n: 8"], by: "c@d").count == 1)
@@ -145,7 +133,7 @@ struct RollbackTests {
   }
 
   @Test func pruneLetsOnlyAWholeAdditionBeUndone() async throws {
-    let settings: String = RollbackTests.exempt + "prune: {maxDeletes: 1}\nprotect: [/c/x]\n"
+    let settings: String = "prune: {maxDeletes: 1}\nprotect: [/c/x]\n"
     var repository: Repository = try await Repository(settings, ["first.yaml": "x: 1\ny: 1"])
     #expect(try await repository.push(["a.yaml": "x: 1\ny: 1", "b.yaml": "x: 1\ny: 1"]) == [])
     #expect(try await repository.push(["a.yaml": nil]) == [.pruneLimit])
@@ -158,13 +146,13 @@ struct RollbackTests {
 
   @Test func theOnCallGroupMayOnlyRestoreLiveValues() async throws {
     var repository = try await Repository(
-      Self.checked + "owners: {/app/: [a@b]}\nonCall: [ola@b]\n", ["app.yaml": "x: 9"])
+      "owners: {/app/: [a@b]}\nonCall: [ola@b]\n", ["app.yaml": "x: 9"])
     let settings: String = try #require(repository.files["configsync.yaml"])
     #expect(try await repository.push(["app.yaml": "x: 2"]) == [])
     #expect(try await repository.push(["app.yaml": "x: 3"]) == [])
     #expect(try await repository.push(["app.yaml": "x: 2"], by: "eve@b") == [.ownerDenied])
     #expect(try await repository.push(["app.yaml": "x: 4"], by: "ola@b") == [.ownerDenied])
-    #expect(try await repository.push(["app.yaml": "x: 9"], by: "ola@b") == [.policyViolation])
+    #expect(try await repository.push(["app.yaml": "x: 9"], by: "ola@b") == [])
     #expect(try await repository.push(["app.yaml": "x: 2"], by: "ola@b") == [])
     let wider: String = settings.replacing("ola@b", with: "ola@b, eve@b")
     #expect(

@@ -243,17 +243,15 @@ extension Compilation {
     var rules: [Diagnostic] =
       PruneStage.findings(own, after: live, history, settings, cache: cache)
       + policies.findings(keySpace, previous: last?.keySpace ?? .empty, for: settings.only)
-    if let last, last.settings.rollbacks == .always,
-      rules.contains(where: { $0.code == .pruneProtected })
-    {
+    if last != nil, rules.contains(where: { $0.code == .pruneProtected }) {
       // A revert deletes only keys that the undone revisions added.
       if history.isConfirmedRevert { rules.removeAll { $0.code == .pruneProtected } }
       rollbackSearch = search
     }
-    if let last, rules.contains(where: \.mayBeWaivedForRollback) {
-      if history.isExemptRollback || history.restoresLiveValues && last.settings.exemptsRollbacks {
+    if last != nil, rules.contains(where: \.mayBeWaivedForRollback) {
+      if history.isExemptRollback || history.restoresLiveValues {
         rules = RollbackExemption(of: keySpace, policies: policies).applied(to: rules)
-      } else if last.settings.exemptsRollbacks {
+      } else {
         rollbackSearch = search
       }
     }

@@ -58,7 +58,7 @@ package struct ImportedRepository: Sendable {
     var settings = [
       "apiVersion: configsync/v1", "name: \(Quoting.double(name))", "root: config",
       "prefix: \(Quoting.double(start))", "nulls: keep", "schemas: enforce",
-      "formats: enforce", "rollbacks: always",
+      "formats: enforce",
     ]
     if hasLargeValues || expected?.values.contains(where: { $0.count > 1 << 20 }) == true {
       settings.append("limits: {maxValueBytes: 8MiB}")

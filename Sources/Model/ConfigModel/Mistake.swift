@@ -2,19 +2,14 @@
 package struct Mistake: Hashable, Sendable {
   /// Tells apart mistakes with the same message, wherever other edits move them. It is never shown.
   package let fingerprint: String
-  /// The settings of configsync.yaml with whose value `warn` it refuses nothing.
-  package var settings: Set<String> = []
 }
 
 extension Diagnostic {
   /// Returns the diagnostic as a warning that refuses the commit which adds it.
-  package func asMistake(_ fingerprint: String = "", unlessLenient setting: String? = nil)
-    -> Diagnostic
-  {
+  package func asMistake(_ fingerprint: String = "") -> Diagnostic {
     var marked: Diagnostic = self
     marked.severity = .warning
     marked.mistake = mistake ?? Mistake(fingerprint: fingerprint)
-    if let setting { marked.mistake?.settings.insert(setting) }
     return marked
   }
 }

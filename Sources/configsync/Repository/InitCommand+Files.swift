@@ -48,7 +48,6 @@ extension InitCommand {
       schemas: enforce
       formats: enforce
       policies: [policies/*.jsonnet]
-      rollbacks: always
       nulls: keep
 
       """

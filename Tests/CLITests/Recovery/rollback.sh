@@ -50,19 +50,13 @@ says 0 pushed configsync rollback --to "$good" --push
 sync
 has /production/api/replicas 3
 
-# With checked rollbacks, the refusal names a way that works.
-sed -i 's/^rollbacks:.*/rollbacks: checked/' configsync.yaml
+# A retired value of `rollbacks` blocks nothing.
+echo 'rollbacks: checked' >>configsync.yaml
 commit
+says 0 "'rollbacks: checked' no longer has an effect" configsync validate
 replicas 1
 sync
-bad=$(git rev-parse --short=9 HEAD)
-says 1 "'rollbacks: exempt' or 'rollbacks: always' to configsync.yaml, then run 'configsync rollback $bad --source shop'" configsync rollback HEAD
-says 1 '' grep -e --force "$work/commands.log"
-sed -i 's/^rollbacks:.*/rollbacks: exempt/' configsync.yaml
-commit
-says 1 "commit and push 'rollbacks: exempt'" configsync rollback "$bad" --push
-git push -q
-says 0 pushed configsync rollback "$bad" --push
+says 0 pushed configsync rollback HEAD --push
 sync
 has /production/api/replicas 3
 

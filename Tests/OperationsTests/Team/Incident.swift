@@ -50,31 +50,22 @@ final class Incident {
   func run() async throws {
     try await team.settle()
     try await shipBadCommit()
-    // Without `always`, a revert publishes a rejected commit as any other commit does.
-    for event in events where event != .rejection || team.policy == "always" {
+    for event in events {
       try await cause(event)
       // Otherwise the reconciler is down.
       if event == .colleague || !team.chance(oneIn: 4) { try await team.reconcile() }
     }
     let before: [String: String] = team.values()
     let attempt: Int64? = try await team.status().rollout?.record.attempt
-    var isBlocked: Bool =
-      team.policy != "always" && (events.contains(.brokenMain) || events.contains(.freeze))
-    try await revert(expectingObstacle: isBlocked || events.contains(.suspension))
-    // `git pull` puts a revert of the live commit before the broken one.
-    if method == .gitPull, !events.contains(.freeze),
-      try await team.status().head?.commit.text == culprit
-    {
-      isBlocked = false
-    }
+    try await revert(expectingObstacle: events.contains(.suspension))
     if events.contains(.suspension) {
       try await team.reconcile()
       try #require(team.values() == before)
       try await team.setSuspended(false)
     }
     let report: ReconcileReport = try await team.reconcile()
-    try #require(team.values() == (isBlocked ? before : undone(before)))
-    if !isBlocked { team.banned.insert(edit.new) }
+    try #require(team.values() == undone(before))
+    team.banned.insert(edit.new)
     if let attempt, Set(events).isSubset(of: [.colleague, .codeCommits, .waitingRollout]),
       method != .gitPull
     {
@@ -97,7 +88,7 @@ final class Incident {
     }
     try team.git.run("switch", "-q", "topic")
     edit = try team.changeKey(in: file)
-    if file == "db", team.policy == "always", team.chance(oneIn: 2) {
+    if file == "db", team.chance(oneIn: 2) {
       try team.edit(file) { "x\(number): \(team.newValue())\n" + $0 }
       addedKey = "/db/x\(number)"
     }
@@ -165,16 +156,14 @@ final class Incident {
     if team.checksItself {
       try await checkPlans(changing: changed, expectingObstacle: expectingObstacle)
     }
-    // Without `always`, the commit that repairs main needs an owner behind each change.
-    let isOnCall: Bool = team.policy == "always" || !events.contains(.brokenMain)
-    if method == .afterManualFix, team.policy == "always", rejected == nil, !changed.isEmpty {
+    if method == .afterManualFix, rejected == nil, !changed.isEmpty {
       try team.edit(file) { $0.replacing(edit.new, with: edit.old) }
       try team.commit(Self.manualFix)
       try await team.git.run(
         "merge", "-q", "--ff-only", team.plan(.undo(.revision(revision))).commit.text)
       return
     }
-    if method == .planner, isOnCall {
+    if method == .planner {
       try await team.git.run(
         "merge", "-q", "--ff-only", team.plan(.undo(.revision(revision))).commit.text)
       guard team.checksItself else { return }
@@ -184,7 +173,7 @@ final class Incident {
     }
     try team.git.run("switch", "-qC", "topic", method == .gitPull ? culprit : "main")
     try team.git.run(
-      "-c", "user.email=\(isOnCall ? "ola" : "ann")@example.com", "revert", "--no-edit", culprit)
+      "-c", "user.email=ola@example.com", "revert", "--no-edit", culprit)
     guard method == .pullRequest else { return try pullAndPush() }
     try team.git.run("switch", "-q", "main")
     try team.merge(number: number)

@@ -57,7 +57,7 @@ extension Team {
     }
     try #require(await runDaemon().isTipLive)
     // In a freeze, a later fix waits, and so does another team's change.
-    let isFrozen: Bool = policy == "always" && chance(oneIn: 2)
+    let isFrozen: Bool = chance(oneIn: 2)
     calendar.isFrozen = isFrozen
     if isFrozen, let key: String = keys.first(where: { $0 != third && values()[$0] != before[$0] })
     {

@@ -50,6 +50,7 @@ final class Team {
   var merges: [String: [String]] = [:]
 
   let calendar = Calendar()
+  /// The value of `rollbacks`. A retired one must make no difference.
   let policy: String
   let isStaged: Bool
   /// The values that no further revision may have.

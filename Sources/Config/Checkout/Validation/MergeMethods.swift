@@ -82,9 +82,8 @@ struct MergeMethods: Sendable {
     guard let error: Diagnostic = all.first(where: { $0.code != .ownerDenied }) else {
       // Without its claim, a revert is valid but no longer passes a freeze.
       let losesClaim: Bool =
-        try only == nil && commits.allSatisfy(\.claimsRevert)
+        only == nil && commits.allSatisfy(\.claimsRevert)
         && request.title.map(CommitFacts.isRevertTitle) == false
-        && readSettings(repository.tree(of: live.commit))?.rollbacks == .always
       return found + (losesClaim ? [.title("Revert", nil)] : [])
     }
     let isRevert: Bool =

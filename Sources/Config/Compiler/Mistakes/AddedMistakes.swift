@@ -39,7 +39,6 @@ struct AddedMistakes {
       .added(in: new.tree, since: mistakes(of: old, among: files.compactMap(\.old)), in: old.tree) {
         isMove(from: $0, to: $1, &documents)
       }
-      .filter(new.settings.refuses)
     let places = Set(written.map(\.span))
     let all: [Diagnostic] =
       written + (replacedTypes() + emptiedValues()).filter { !places.contains($0.span) }
@@ -185,10 +184,5 @@ private struct Documents {
 }
 
 extension Settings {
-  /// Returns true if a diagnostic is a mistake that no setting allows.
-  func refuses(_ diagnostic: Diagnostic) -> Bool {
-    diagnostic.mistake?.settings.isDisjoint(with: lenientSettings) == true
-  }
-
   var hasLayers: Bool { !layers.isEmpty || !compositions.isEmpty }
 }

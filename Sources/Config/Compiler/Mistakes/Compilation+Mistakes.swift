@@ -52,7 +52,7 @@ extension Compilation {
 
   /// Returns the errors for the mistakes in secrets that the commit adds.
   package func errors(adding mistakes: [Diagnostic]) -> [Diagnostic] {
-    mistakes.filter { refusesMistakes && settings.refuses($0) }.map { mistake in
+    mistakes.filter { refusesMistakes && $0.mistake != nil }.map { mistake in
       var error: Diagnostic = mistake
       error.severity = .error
       return error

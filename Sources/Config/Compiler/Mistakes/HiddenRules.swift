@@ -41,6 +41,6 @@ struct HiddenRules {
         .init(actual.place, "this rule applies"),
         .init(settings.files[later].place, "this one doesn't"),
       ])
-    return (later, warning.asMistake(unlessLenient: "schemas"))
+    return (later, warning.asMistake())
   }
 }

@@ -28,7 +28,7 @@ struct RollbackExemption {
       var note: Diagnostic = diagnostic
       note.severity = .note
       note.hint =
-        "waived by the 'rollbacks' setting: this commit only restores previously live values"
+        "allowed, because this commit only restores previously live values"
       return note
     }
     return others + violated

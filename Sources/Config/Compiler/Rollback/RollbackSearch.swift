@@ -1,7 +1,7 @@
 package import ConfigModel
 
 /// A search through earlier revisions that decides whether a commit only restores previously live
-/// values. `rollbacks: exempt` and `onCall` accept that, even if it undoes no revision as a whole.
+/// values. That is an excuse, even if the commit undoes no revision as a whole.
 ///
 /// Every key was absent once, so a deletion needs more evidence: the commit must delete all remaining
 /// keys that one earlier commit added. Otherwise losing half of an import would pass for its rollback.

@@ -177,7 +177,7 @@ struct SchemaStage {
       let known = Set(result.diagnostics.map(\.span))
       result.diagnostics += run(textFiles: document.textFiles, formats: .extended).diagnostics
         .filter { $0.severity == .error && !known.contains($0.span) }
-        .map { $0.unenforced(without: "formats") }
+        .map(\.unenforced)
     }
     return result
   }
@@ -221,12 +221,8 @@ extension CompileCache.CheckResult {
 }
 
 extension Diagnostic {
-  /// The mistake that takes the place of an error without `schemas: enforce`.
-  fileprivate var unenforced: Diagnostic { unenforced(without: "schemas") }
-
-  fileprivate func unenforced(without setting: String) -> Diagnostic {
-    severity == .error || mistake != nil ? asMistake(unlessLenient: setting) : self
-  }
+  /// The mistake that takes the place of an error without `schemas: enforce` or `formats: enforce`.
+  fileprivate var unenforced: Diagnostic { severity == .error ? asMistake() : self }
 
   fileprivate init(_ finding: SchemaFinding, in document: Document) {
     let code: DiagnosticCode =

@@ -190,16 +190,16 @@ public enum ConfigurationSchema {
           "type": "array", "items": {"type": "string", "pattern": "^[^@]+@[^@]+$"}
         },
         "rollbacks": {
-          "description": "With 'exempt', a commit that only restores previously live values is not stopped by prune or by policies that compare with previous. With 'always', a revert also passes freezes, protect and a broken branch.",
-          "enum": ["checked", "exempt", "always"], "default": "always"
+          "description": "Has no effect: a rollback always passes prune, policies that limit a change, freezes and a broken branch.",
+          "enum": ["always"]
         },
         "schemas": {
           "description": "With 'enforce', every matching schema can refuse a commit, and a rule with only a schema publishes nothing. If omitted, violations that are already live stay warnings.",
-          "enum": ["warn", "enforce"]
+          "enum": ["enforce"]
         },
         "formats": {
           "description": "With 'enforce', formats beyond a schema's own draft, such as cidr and go-duration, can refuse a commit. If omitted, violations that are already live stay warnings.",
-          "enum": ["warn", "enforce"]
+          "enum": ["enforce"]
         },
         "overwritten": {
           "description": "With 'skip', a waiting value that a later commit overwrites never goes live: the commits share a revision.",

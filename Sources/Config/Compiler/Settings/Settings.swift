@@ -74,8 +74,6 @@ public struct Settings: Sendable {
   var enforcesSchemas: Bool = false
   /// The formats whose violations are errors. Those of the others are a `Mistake`.
   var enforcedFormats: FormatSet = .standard
-  /// The names of the settings that have the value `warn`.
-  var lenientSettings: Set<String> = []
   /// In the order of configsync.yaml.
   var layers: [NamespaceLayers] = []
   /// The namespaces under `layers`, in their order.
@@ -101,11 +99,8 @@ public struct Settings: Sendable {
   var protected: [ProtectedKeys] = []
   /// True if each commit must be signed by a signer whom the reconciler trusts.
   public internal(set) var requiresSignatures = false
-  package internal(set) var rollbacks: RollbackPolicy = .always
   /// True if a waiting value that a later commit overwrites never goes live.
   package internal(set) var skipsOverwritten: Bool = true
-  /// True if rules about the size or direction of a change don't stop a rollback.
-  public var exemptsRollbacks: Bool { rollbacks != .checked }
   public internal(set) var freezes: [FreezeWindow] = []
   /// The content of access.yaml; nil if there is none, or if only configsync.yaml was read.
   public internal(set) var access: AccessPolicy?

@@ -83,11 +83,20 @@ extension SettingsReader {
     }
   }
 
-  mutating func readRollbacks(_ value: ConfigValue) {
-    guard case .string(let name) = value.content, let policy = RollbackPolicy(rawValue: name) else {
-      return invalid(value.span, "rollbacks must be 'checked', 'exempt' or 'always'")
+  /// Reads a setting that has one valid value, and returns true if it has that.
+  ///
+  /// - Parameter retired: the values that act like an omitted setting. A live commit may still have one.
+  mutating func isSet(_ setting: ConfigValue.Member, to valid: String, retired: Set<String>) -> Bool
+  {
+    let value = setting.value
+    if let text = value.scalarText, retired.contains(text) {
+      warnOfUnused(
+        value.span, "'\(setting.key): \(text)' no longer has an effect",
+        hint: "remove the line, or write '\(setting.key): \(valid)'")
+    } else if value.content != .string(valid) {
+      invalid(value.span, "\(setting.key) must be '\(valid)', or be omitted")
     }
-    settings.rollbacks = policy
+    return value.content == .string(valid)
   }
 
   mutating func readOverwritten(_ value: ConfigValue) {
@@ -95,22 +104,6 @@ extension SettingsReader {
       return invalid(value.span, "overwritten must be 'apply' or 'skip'")
     }
     settings.skipsOverwritten = name == "skip"
-  }
-
-  mutating func readSchemas(_ value: ConfigValue) {
-    guard case .string(let name) = value.content, ["warn", "enforce"].contains(name) else {
-      return invalid(value.span, "schemas must be 'warn' or 'enforce'")
-    }
-    settings.enforcesSchemas = name == "enforce"
-    if name == "warn" { settings.lenientSettings.insert("schemas") }
-  }
-
-  mutating func readFormats(_ value: ConfigValue) {
-    guard case .string(let name) = value.content, ["warn", "enforce"].contains(name) else {
-      return invalid(value.span, "formats must be 'warn' or 'enforce'")
-    }
-    settings.enforcedFormats = name == "enforce" ? .extended : .standard
-    if name == "warn" { settings.lenientSettings.insert("formats") }
   }
 
   /// Reads a setting that lists email addresses.

@@ -1,4 +1,5 @@
 public import ConfigModel
+import JSONSchema
 
 /// A reader of configsync.yaml that reports every mistake in it.
 struct SettingsReader {
@@ -78,8 +79,9 @@ struct SettingsReader {
     case "types": readTypes(value)
     case "allowCiphertext": readAllowedCiphertext(value)
     case "files": readFiles(value)
-    case "schemas": readSchemas(value)
-    case "formats": readFormats(value)
+    case "schemas": settings.enforcesSchemas = isSet(member, to: "enforce", retired: ["warn"])
+    case "formats":
+      if isSet(member, to: "enforce", retired: ["warn"]) { settings.enforcedFormats = .extended }
     case "layers": readLayers(value)
     case "compose": readCompositions(value)
     case "delegate": readDelegation(value)
@@ -92,7 +94,7 @@ struct SettingsReader {
     case "freeze": readFreeze(value)
     case "onCall": settings.onCall = addresses(in: value, of: "onCall")
     case "bots": settings.bots = addresses(in: value, of: "bots")
-    case "rollbacks": readRollbacks(value)
+    case "rollbacks": _ = isSet(member, to: "always", retired: ["checked", "exempt"])
     case "overwritten": readOverwritten(value)
     case "rollout":
       var reader: RolloutReader = RolloutReader(prefix: settings.prefix)

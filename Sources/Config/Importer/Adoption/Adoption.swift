@@ -59,7 +59,7 @@ package struct Adoption: Sendable {
     if let name { lines.append("name: \(Quoting.yamlWord(name))") }
     if !root.isEmpty { lines.append("root: \(Quoting.yamlWord(root))") }
     if !prefix.isEmpty { lines.append("prefix: \(Quoting.double("/\(prefix)/"))") }
-    lines += ["rollbacks: always", "schemas: enforce", "formats: enforce"]
+    lines += ["schemas: enforce", "formats: enforce"]
     if keepsNulls { lines.append("nulls: keep") }
     if !entries.isEmpty { lines.append("compose:") }
     for entry in entries {

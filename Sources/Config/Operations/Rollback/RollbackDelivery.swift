@@ -157,7 +157,7 @@ package struct RollbackDelivery {
       throw OperationError(
         .refused,
         "nothing was written, because the reconciler would refuse this rollback: "
-          + "\(summary(of: refusal.errors)). " + refusal.advice(repeating: command))
+          + "\(summary(of: refusal.errors)). " + refusal.advice)
     }
     if delivery.route.provider == nil, remote != nil, let review: ReviewRequest = decision.review {
       throw OperationError(

@@ -79,14 +79,11 @@ extension RollbackPlanner {
       if case .frozen = reason { source?.status.followsCheckout != true } else { true }
     }
     decision.preview.note(
-      waits: (source?.status.mode == .suspended ? [.suspended] : []) + waits,
-      under: settings.rollbacks)
+      waits: (source?.status.mode == .suspended ? [.suspended] : []) + waits)
     guard decision.isNew, let errors: [Diagnostic] = forecast.errors else { return }
     let own: Compilation? = alone?.undoing.undoesRollback == false ? alone?.result : nil
-    let refusal = try await RollbackRefusal(
-      of: decision.isIsolated || settings.rollbacks == .always && own?.keySpace == nil
-        ? own?.diagnostics ?? errors : errors, alone: own,
-      files: git.tree(of: commit), live: git.tree(of: live.commit), cache: cache)
+    let refusal = RollbackRefusal(
+      of: decision.isIsolated || own?.keySpace == nil ? own?.diagnostics ?? errors : errors)
     // Git has to catch up with an emergency rollback, even while another commit has broken the branch.
     let isBroken: Bool = try await history.keys(of: LiveFiles(parent)) == nil
     decision.refusal = live.isAhead && decision.preview.changesNothing && isBroken ? nil : refusal

@@ -91,8 +91,7 @@ extension RollbackPlanner {
         by: settings.freezes.filter { keys.contains(where: $0.under.contains) })
     else { return [] }
     return [
-      "keys of other sources are frozen until \(freeze.endText), and the rollback "
-        + (settings.rollbacks == .always ? "passes that freeze: " : "waits there: ")
+      "keys of other sources are frozen until \(freeze.endText), and the rollback passes that freeze: "
         + shortList(of: keys.filter(freeze.under.contains).map(\.text))
     ]
   }

@@ -218,9 +218,7 @@ package struct RollbackPlanner {
       .filter { request.isRestore || $0.claimedReverts.contains(decision.target) }
     for revert in reverts where try await !source.hasDenied(revert.commit) { return nil }
     guard reverts.isEmpty else { return reverts }
-    let mayGoFirst: Bool =
-      try decision.isStaged || readSettings(repository.tree(of: live.commit))?.rollbacks == .always
-    return mayGoFirst && !request.isRestore && decision.preview.changes?.isEmpty == false ? [] : nil
+    return !request.isRestore && decision.preview.changes?.isEmpty == false ? [] : nil
   }
 
   /// Takes responsibility for the refused reverts that contain this very rollback and nothing else.

@@ -38,22 +38,20 @@ package struct RollbackPreview: Sendable {
   /// The warnings, followed by the reasons to wait.
   package var allWarnings: [String] { warnings + waits.map { "\($0.reason). \($0.advice)" } }
 
-  mutating func note(waits reasons: [WaitReason], under policy: RollbackPolicy) {
+  mutating func note(waits reasons: [WaitReason]) {
     guard !changesNothing else { return }
     let bypass: String =
       changes?.isEmpty == true ? RollbackRefusal.accessAdvice : RollbackRefusal.emergencyAdvice
-    let advice: String =
-      policy == .always || changes?.isEmpty == true ? bypass : RollbackRefusal.alwaysAdvice
     waits = reasons.compactMap { reason in
       switch reason {
       case .suspended:
         ("the source is suspended, so the rollback waits for 'configsync resume'", bypass)
       case .frozen(let freeze):
-        ("changes are frozen until \(freeze.endText), so the rollback waits", advice)
+        ("changes are frozen until \(freeze.endText), so the rollback waits", bypass)
       case .held(let commit):
         (
           "the rollback waits behind commit \(commit.short), which was rejected or failed its rollout; --with-waiting reverts that too",
-          advice
+          bypass
         )
       default: nil
       }

@@ -156,7 +156,6 @@ final class SourceObserver {
     guard let next: CommitID = waiting.first,
       let rules: Settings = try await reader.rules(after: baseline.files, for: next)
     else { return }
-    baseline.policy = rules.rollbacks
     baseline.skipsOverwritten = rules.skipsOverwritten
     guard baseline.files != nil || start == nil,
       let current: Freeze = try inputs.freeze(under: rules)

@@ -182,7 +182,7 @@ final class StepRunner {
         return observer.reader.refuse(revision, for: refusal.errors, given: refusal.premises)
       }
       let isRollback: Bool = revision.members.count == 1 && rest.first?.rollback != nil
-      if !isRollback || backlog.baseline.policy != .always { report.hasOrdinaryCommits = true }
+      if !isRollback { report.hasOrdinaryCommits = true }
       if inputs.options.plansAhead, backlog.staging != nil {
         report.unstagedKeys.formUnion(revision.unstagedKeys)
       }
@@ -357,7 +357,7 @@ final class StepRunner {
     if backlog.staging != nil { try await records.deleteRefusals(of: revisions) }
     try await reportRefusals(among: backlog.commits[...])
     // Their authors expect these rollbacks to pass the freeze, in which nothing else is validated.
-    if case .frozen = reason, backlog.baseline.policy == .always {
+    if case .frozen = reason {
       for commit in backlog.commits {
         if let errors: [Diagnostic] = commit.denial {
           try await refuse(commit.facts, for: errors)

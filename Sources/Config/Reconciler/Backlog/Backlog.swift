@@ -74,17 +74,7 @@ struct Backlog {
   }
 
   private var firstRollback: Step? {
-    for (index, commit) in commits.enumerated() {
-      guard let revert: IsolatedRevert = commit.rollback else { continue }
-      // The revert has the errors of all commits before it that it doesn't undo.
-      let isBroken: Bool =
-        !commit.yieldsToRollbacks
-        && commits[...index].suffix(2).contains { $0.errors != nil && !$0.yieldsToRollbacks }
-      if baseline.policy == .always || baseline.freeze == nil && !isBroken {
-        return .rollBackFirst(revert)
-      }
-    }
-    return nil
+    commits.lazy.compactMap(\.rollback).first.map(Step.rollBackFirst)
   }
 
   /// The reason why no commit can go live, if nothing but the commits themselves is in the way.

@@ -68,7 +68,6 @@ extension BacklogReader {
       let isRefused: Bool = refuses(doubt)
       commit.doubt = doubt
       commit.standing = isRefused ? .refused(doubt.errors) : .undecided
-      commit.yieldsToRollbacks = true
       if !isRefused { chain.undecided = doubt }
     // The errors may come from comparing the commit with an earlier one than it will follow.
     case .invalid where chain.undecided != nil:
@@ -77,13 +76,9 @@ extension BacklogReader {
     case .invalid(let errors, let keys):
       commit.standing = .refused(errors)
       commit.keys = keys
-      commit.yieldsToRollbacks = errors.hasOnlyAddedMistakes
     case .valid(let revision):
       commit.standing = try await stage(revision, after: &chain, in: &backlog, history: history)
       commit.keys = revision.verdict.compilation.keySpace
-      commit.yieldsToRollbacks =
-        commit.errors?.first?.code == .rolloutHeld
-        && !backlog.holds.holdsStagedKeys(of: revision.state)
       let lacking: [LiveRollback] = try await missing(
         chain.rollbacks, in: commit.id, keys: commit.keys ?? .empty,
         storedSecrets: revision.storedSecrets)

@@ -138,7 +138,6 @@ final class BacklogSimulation {
   private func readBacklog() async throws {
     let rules: Settings = try await reader.rules(after: files, for: waiting.first) ?? Settings()
     baseline.files = files
-    baseline.policy = rules.rollbacks
     baseline.skipsOverwritten = rules.skipsOverwritten
     baseline.staging = staging(rules.rollout)
     baseline.freeze = nil

@@ -9,7 +9,6 @@ struct Baseline {
   /// True if the source's record says that it is suspended, which it also does during an emergency hold.
   var isHeld: Bool = false
   var rejections: [CommitID: RejectionRecord] = [:]
-  var policy: RollbackPolicy = Settings().rollbacks
   var skipsOverwritten: Bool = Settings().skipsOverwritten
   /// Nil if the source stages no commits.
   var staging: RolloutSettings?

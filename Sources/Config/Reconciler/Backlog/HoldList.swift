@@ -126,9 +126,4 @@ struct HoldList {
         "revert or fix \(hold.commit.short); for a false alarm, run 'configsync \(release) --reason TEXT'"
     )
   }
-
-  /// Returns true if a state has a staged change that is held.
-  func holdsStagedKeys(of state: PublishedState) -> Bool {
-    all.contains { !$0.staged.isDisjoint(with: $0.remaining(in: state)) }
-  }
 }

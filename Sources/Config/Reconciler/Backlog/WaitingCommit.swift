@@ -26,8 +26,6 @@ struct WaitingCommit {
   var conflicts: [ConfigPath] = []
   /// True if the commit is a rollback that has gone first or could do so.
   var isRollback: Bool = false
-  /// True if only a `Mistake` or the rejection of unstaged keys stops the commit. A rollback always passes those.
-  var yieldsToRollbacks: Bool = false
   /// The commit's change to the live files, if it is a valid rollback that is not live yet.
   var rollback: IsolatedRevert?
   /// The errors of a rollback whose author had no right to make it.

@@ -117,9 +117,7 @@ public struct CommitReview: Sendable {
       forecast.isIsolated = true
       return forecast
     }
-    if simulation.baseline.policy == .always,
-      let own: WaitingCommit = simulation.backlog.commits.last
-    {
+    if let own: WaitingCommit = simulation.backlog.commits.last {
       forecast.isIsolated = own.isRollback || own.denial != nil
     }
     if case .frozen = simulation.waitReason {
