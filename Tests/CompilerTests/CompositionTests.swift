@@ -103,13 +103,15 @@ struct CompositionTests {
       return lines(
         compile(
           tree(settings, files),
-          after: CommitHistory(by: ["a@b"], allowsPrune: allowsPrune) { $0 == 1 ? old : nil }))
+          after: CommitHistory(by: ["a@b"], waivers: allowsPrune ? [.prune] : []) {
+            $0 == 1 ? old : nil
+          }))
     }
-    #expect(removal(under: Self.helm, keeping: defaults) == ["compose.removed"])
+    #expect(removal(under: Self.helm, keeping: defaults) == ["layer.removed"])
     #expect(removal(under: Self.helm, keeping: defaults, allowsPrune: true) == ["/other/b=1"])
     #expect(removal(under: Self.helm, keeping: ["other.yaml": "b: 1"]) == ["/other/b=1"])
     let listed: String = Self.helm.dropLast(2) + ", for: [{env: qa}]}]"
-    #expect(removal(under: listed, keeping: defaults) == ["compose.removed"])
+    #expect(removal(under: listed, keeping: defaults) == ["layer.removed"])
   }
 
   @Test func onlyALiteralDotMatchesAHiddenLayer() {

@@ -82,7 +82,7 @@ struct ContentReviewTests {
   @Test(arguments: [
     ("a.conf", "a\n<<<<<<< HEAD\nb\n=======\nc\n>>>>>>> x\n", "warning text.conflict"),
     ("a.conf", "Title\n=======\n", ""),
-    ("a.json", " \n", "warning json.empty"), ("a.yaml", "a: 1\n---\n# end\n", ""),
+    ("a.json", " \n", "warning file.empty"), ("a.yaml", "a: 1\n---\n# end\n", ""),
     ("a.yaml", "a: 1\n---\n---\nb: 1", "error yaml.documents"),
   ])
   func aFileAsItWasLeft(path: String, text: String, expected: String) {

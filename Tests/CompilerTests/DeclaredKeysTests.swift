@@ -131,10 +131,11 @@ struct DeclaredKeysTests {
         declaring: "", files: ["x.yaml": $0, ".rules/p.jsonnet": policy],
         settings: "")
     }
-    var history = CommitHistory(by: nil) { $0 == 1 ? trees[0] : nil }
+    let history = CommitHistory(by: nil) { $0 == 1 ? trees[0] : nil }
     #expect(compile(trees[1], after: history).diagnostics.summary == "error policy.violation")
-    history.isExemptRollback = true
-    #expect(compile(trees[1], after: history).diagnostics.summary == expected)
+    var admission = Admission(of: trees[1], after: history, cache: CompileCache())
+    admission.grant(.earlierValues)
+    #expect(admission.verdict.diagnostics.summary == expected)
   }
 }
 

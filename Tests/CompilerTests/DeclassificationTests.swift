@@ -16,10 +16,10 @@ struct DeclassificationTests {
     isAllowed: Bool = false
   ) -> [String] {
     let (before, after): (SourceTree, SourceTree) = (tree(old, settings), tree(new, settings))
-    var history: CommitHistory = CommitHistory(by: ["ada@example.com"], afterPublished: true) {
+    var history: CommitHistory = CommitHistory(by: ["ada@example.com"], baseline: .parent) {
       $0 == 1 ? before : nil
     }
-    history.allowsPlaintext = isAllowed
+    history.waivers = isAllowed ? [.plaintext] : []
     let found: [Diagnostic] = compile(after, after: history).diagnostics
     #expect(found.allSatisfy { $0.code == .secretDeclassified && $0.severity == .error })
     let shown: String = HumanRenderer(.plain) { try? after.file(at: $0)?.bytes() }.render(found)
@@ -60,7 +60,7 @@ struct DeclassificationTests {
   @Test func aLiveCommitThatNoLongerCompilesBlocksNothing() {
     struct Missing: Error {}
     let live: SourceTree = tree(["a.yaml": "x: [SECRET"], "")
-    let history: CommitHistory = CommitHistory(by: ["ada@example.com"], afterPublished: true) {
+    let history: CommitHistory = CommitHistory(by: ["ada@example.com"], baseline: .parent) {
       guard $0 == 1 else { throw Missing() }
       return live
     }

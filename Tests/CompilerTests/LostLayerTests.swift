@@ -28,11 +28,13 @@ struct LostLayerTests {
     var files: [String: String] = Self.files
     for (path, text) in edits { files[path] = text }
     for allowsPrune in [false, true] {
-      let history = CommitHistory(by: ["a@b"], allowsPrune: allowsPrune) { $0 == 1 ? old : nil }
+      let history = CommitHistory(by: ["a@b"], waivers: allowsPrune ? [.prune] : []) {
+        $0 == 1 ? old : nil
+      }
       #expect(
         compile(configuredTree(settings: Self.settings, files: files), after: history).diagnostics
           .summary
-          == (needsConsent && !allowsPrune ? "error compose.removed" : ""))
+          == (needsConsent && !allowsPrune ? "error layer.removed" : ""))
     }
   }
 
@@ -46,10 +48,10 @@ struct LostLayerTests {
     let found: [Diagnostic] = compile(
       configuredTree(settings: settings, files: Self.files), after: history
     ).diagnostics
-    #expect(found.filter { $0.severity == .error }.map(\.code) == [.composeRemoved])
+    #expect(found.filter { $0.severity == .error }.map(\.code) == [.layerRemoved])
   }
 
-  @Test(arguments: [("", "error compose.removed"), ("a: 3", "")])
+  @Test(arguments: [("", "error layer.removed"), ("a: 3", "")])
   func aLinkedLayerIsLostWithTheContentOfItsTarget(text: String, expected: String) {
     let target: String = "../shared/qa.txt"
     let link = SourceTree.File(

@@ -125,7 +125,7 @@ struct OwnerTests {
     func found(_ first: String, then second: String, _ files: [String: String]) throws -> [String] {
       let refused = CarriedCommit(try facts("1", first), tree(change))
       let carrying = CommitHistory(
-        of: try facts("2", second), afterPublished: true, carrying: [refused]
+        of: try facts("2", second), baseline: .parent, carrying: [refused]
       ) { $0 == 1 ? good : nil }
       let known = try [facts("1", first)]
       let trees = [tree(change), good]
@@ -164,7 +164,7 @@ struct OwnerTests {
     new["lib.libsonnet"] = "{x: 2}"
     let published = tree(start)
     let history = CommitHistory(
-      of: try facts("2", "bob@example.com"), afterPublished: true,
+      of: try facts("2", "bob@example.com"), baseline: .parent,
       carrying: [CarriedCommit(try facts("1", "alice@example.com"), tree(refused))]
     ) { $0 == 1 ? published : nil }
     let found = compile(tree(new), after: history).diagnostics

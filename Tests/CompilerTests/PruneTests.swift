@@ -46,7 +46,7 @@ struct PruneTests {
     #expect(found.diagnostics.map(\.code) == [.configRenamed] && found.keySpace != nil)
     #expect(try compiled(new, new).diagnostics.isEmpty)
     #expect(try compiled(nil, new).diagnostics.isEmpty)
-    let first = CommitHistory(of: try facts([]), isFirst: true) { $0 == 1 ? old : nil }
+    let first = CommitHistory(of: try facts([]), baseline: .empty) { $0 == 1 ? old : nil }
     #expect(compile(new, after: first).diagnostics.isEmpty, "nothing is published yet")
   }
 
@@ -120,7 +120,8 @@ struct PruneTests {
     let broken = configuredTree(settings: "", files: ["a/b.yaml": "a: [\n"])
     func found(_ prune: String, _ isPublished: Bool) throws -> [DiagnosticCode] {
       struct Missing: Error {}
-      let history = CommitHistory(of: try facts([]), afterPublished: isPublished) { ago in
+      let history = CommitHistory(of: try facts([]), baseline: isPublished ? .parent : .latestValid)
+      { ago in
         guard ago == 1 else { throw Missing() }
         return broken
       }
@@ -141,7 +142,7 @@ struct PruneTests {
   @Test func nothingIsDeletedWhereNothingIsPublishedYet() throws {
     let limit = "prune: {maxDeletes: 0}\n"
     let (old, new) = (tree(limit, keys: 0..<10), tree(limit, keys: 0..<1))
-    let history = CommitHistory(of: try facts([]), isFirst: true) { $0 == 1 ? old : nil }
+    let history = CommitHistory(of: try facts([]), baseline: .empty) { $0 == 1 ? old : nil }
     #expect(compile(new, after: history).keySpace != nil)
   }
 

@@ -30,10 +30,10 @@ struct ConsentTests {
   }
 
   @Test(arguments: [
-    ("app-qa.yml", "Promote", [DiagnosticCode.composeRemoved]),
-    ("app-qa.yml", "Revert to the defaults", [.composeRemoved]),
+    ("app-qa.yml", "Promote", [DiagnosticCode.layerRemoved]),
+    ("app-qa.yml", "Revert to the defaults", [.layerRemoved]),
     ("app-qa.yml", "Retire qa [allow-prune]", []), ("app-eu.yml", "Revert \"Add eu\"", []),
-    ("app-eu.yml", "Back out", []),
+    ("app-eu.yml", "Back out", [.layerRemoved]),
   ])
   func onlyARollbackRemovesAnEnvironmentWithoutConsent(
     file: String, subject: String, codes: [DiagnosticCode]

@@ -27,10 +27,10 @@ struct ExcuseTableTests {
   private static let table: String = """
     .                none  allow allow allow false earlier roll on   first catch
     .                .     ambig prune plain claim values  back call sync  up
-    ambiguousText    -     x     -     -     -     x       x    x    x     x
-    lostLayer        -     -     x     -     -     x       x    x    x     x
-    unsealedSecret   -     -     -     x     -     x       x    x    x     x
-    optionalSchema   -     -     -     -     -     x       x    x    x     x
+    ambiguousText    -     x     -     -     -     -       x    -    x     x
+    lostLayer        -     -     x     -     -     -       x    -    x     x
+    unsealedSecret   -     -     -     x     -     -       x    -    x     x
+    optionalSchema   -     -     -     -     -     -       x    -    x     x
     prune            -     -     x     -     -     x       x    x    -     -
     protect          -     -     -     -     -     -       x    -    -     -
     policyOnChange   -     -     -     -     -     x       x    x    -     -

@@ -68,7 +68,7 @@ struct MistakeTests {
       bad: [
         "prod/ids.jsonnet": "import '../ids.libsonnet'", "ids.libsonnet": "{id: 9007199254740993}",
       ]),
-    Row(.jsonEmpty, good: ["prod/own.json": #"{"a": 1}"#], bad: ["prod/own.json": ""]),
+    Row(.fileEmpty, good: ["prod/own.json": #"{"a": 1}"#], bad: ["prod/own.json": ""]),
     Row(.nullImplicit, "db:\n  # host: prod\n"),
     Row(.nullImplicit, good: ["prod/own.yaml": "a: 1\nb: 2"], bad: ["prod/own.yaml": "a: 1\nb:"]),
     Row(.rootText, bad: ["prod/own.yaml": "port:8080"]),

@@ -21,13 +21,13 @@ package enum Waiver: String, CaseIterable, Sendable {
 }
 
 extension DiagnosticCode {
-  /// The consent with which a commit passes an error of this kind; nil if there is none.
+  /// The waiver that the advice for an error of this kind names; nil if none lifts it.
   package var waiver: Waiver? {
     switch self {
     case .textFolded, .textSpace, .textColon, .textConflict, .textBoolean, .numberZero,
-      .numberLossy, .jsonEmpty, .nullImplicit, .rootText, .lineAmbiguous, .composeUnsupported:
+      .numberLossy, .fileEmpty, .nullImplicit, .rootText, .lineAmbiguous, .composeUnsupported:
       .ambiguous
-    case .pruneLimit, .pruneEmpty, .composeRemoved, .layerRemoved, .keyOrphaned: .prune
+    case .pruneLimit, .pruneEmpty, .layerRemoved, .keyOrphaned: .prune
     case .secretDeclassified, .secretUnsealed: .plaintext
     default: nil
     }

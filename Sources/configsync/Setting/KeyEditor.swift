@@ -120,7 +120,7 @@ struct KeyEditor {
     if !dryRun { try repository.write(files: edit.files, of: edit.tree, replacing: tree) }
     report.printChanges()
     let waivers: [Waiver?] = [
-      message.allowsPrune || !guards.isEmpty ? .prune : nil,
+      message.allowsPrune || edit.waivesLostLayer || !guards.isEmpty ? .prune : nil,
       request.allowsPlaintext ? .plaintext : nil,
     ]
     let tags: String = waivers.compactMap { $0?.tag }.joined(separator: " ")

@@ -41,22 +41,10 @@ package struct JudgedTree {
       let head = try JudgedTree.head(of: repository)
       let tree: SourceTree =
         if let edited { edited } else { try await JudgedTree.workingTree(of: repository) }
-      let commits: DirectoryHistory = DirectoryHistory(of: repository)
-      var earlier = [head]
-      var history = CommitHistory(by: nil) { ago in
-        while earlier.count < ago {
-          earlier.append(
-            try earlier[earlier.count - 1].flatMap { try commits.facts(of: $0).parents.first })
-        }
-        return try earlier[ago - 1].map { try repository.tree(of: $0) }
-      }
-      history.waivers = waivers
-      history.warnsOfLatestCommit =
-        try head.map { !Declassification.isAllowed(by: try repository.facts(of: $0).trailers) }
-        ?? false
-      let compilation: Compilation = try await LiveHistory(assumingAncestorsOf: head).compile(
-        tree, after: history, in: FileHistory(of: GitConfigSource(repository), cache: cache))
-      try self.init(tree, compilation)
+      try self.init(
+        tree,
+        WorkingTreeEvidence(in: repository, head: head, waivers: waivers, cache: cache).verdict(
+          on: tree))
       change = head.map { (GitConfigSource(repository), $0, nil) }
     } catch let error as GitError {
       throw OperationError(.unknown, "\(error)")

@@ -53,7 +53,7 @@ extension PolicyStage {
   func findings(_ config: KeySpace, previous: KeySpace, for only: KeyFilter) -> [Diagnostic] {
     let all: [Diagnostic] = findings(config, previous: previous)
     func isAboutOthers(_ diagnostic: Diagnostic) -> Bool {
-      !only.isAll && diagnostic.mayBeWaivedForRollback && diagnostic.key.map(only.contains) != true
+      !only.isAll && diagnostic.isPolicyError && diagnostic.key.map(only.contains) != true
     }
     guard all.contains(where: isAboutOthers) else { return all }
     let ownChanges: [(key: ConfigPath, value: KeySpace.Item?)] = KeySpaceDiff(

@@ -39,7 +39,7 @@ extension KeyEdit {
     let paragraphs: [String?] =
       [
         // Unlike a trailer, the title survives every squash.
-        title + (own.allowsPrune ? " " + Waiver.prune.tag : "")
+        title + (own.allowsPrune || waivesLostLayer ? " " + Waiver.prune.tag : "")
           + (request.allowsPlaintext ? " " + Waiver.plaintext.tag : ""),
         lines.dropFirst().first.map { String($0.drop(while: \.isNewline)) },
         own.reason.map { "Reason: " + oneLine($0, bytes: CommitFacts.bodyBytes) },

@@ -5,6 +5,14 @@ extension EditableFile {
   /// True if the file has neither values nor comments.
   var isBlank: Bool { [[], Array("{}".utf8)].contains(text.bytes.filter { $0 > 0x20 }) }
 
+  /// The YAML file with `{}` after its comments; nil for any other file, or if it has values.
+  var withEmptyMap: EditableFile? {
+    guard format == .yaml else { return nil }
+    let end = SourceText.contains([0x0d, 0x0a], in: text.bytes) ? "\r\n" : "\n"
+    let start = text.bytes.isEmpty || text.bytes.last == 0x0a ? "" : end
+    return try? with(content: text.bytes + Array((start + "{}" + end).utf8))
+  }
+
   /// Returns the file without a member of a map, and without the maps that this leaves empty. The comments on other
   /// lines stay.
   func removing(_ keys: [String]) throws(Problem) -> EditableFile {

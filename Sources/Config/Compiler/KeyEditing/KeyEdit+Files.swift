@@ -51,7 +51,10 @@ extension KeyEdit {
     }
   }
 
-  /// Removes one definition of a key. A file that is left blank is deleted, unless a document depends on its existence.
+  /// Removes one definition of a key.
+  ///
+  /// A file that is left without values is deleted, unless a document depends on its existence. If that would need
+  /// a waiver or lose comments, a YAML file keeps `{}` instead.
   func removing(_ key: ConfigPath, at span: SourceSpan) throws -> FileChange {
     let (file, original) = try open(span.file, for: key, at: span)
     guard
@@ -61,11 +64,27 @@ extension KeyEdit {
     }
     let rest: EditableFile = try file.removing(path)
     let kept: FileChange = change(of: span.file, to: rest.bytes(encodedLike: original))
-    guard rest.isBlank, let old: KeySpace = after.keySpace else { return kept }
-    let deleted: FileChange = change(of: span.file, to: nil)
-    guard let keys: KeySpace = deleted.compilation.keySpace else { return kept }
-    let allowed: [ConfigPath] = kept.compilation.keySpace?.changedFields(since: old) ?? [key]
-    return Set(keys.changedFields(since: old)).isSubset(of: allowed) ? deleted : kept
+    let compiler = UnitCompiler(kept.tree, after.settings, cache.unfiltered, by: JsonnetDeadline())
+    guard let old = after.keySpace,
+      rest.isBlank || kept.tree.file(at: span.file).map(compiler.hasNoValues) == true
+    else { return kept }
+    let allowed = Set(kept.compilation.keySpace?.changedFields(since: old) ?? [key])
+    func isRight(_ result: FileChange) -> Bool {
+      result.compilation.keySpace.map { allowed.isSuperset(of: $0.changedFields(since: old)) }
+        == true
+    }
+    let deleted = change(of: span.file, to: nil)
+    var candidates = (rest.isBlank ? [deleted] : []) + [kept]
+    if let explicit = rest.withEmptyMap {
+      candidates.append(change(of: span.file, to: explicit.bytes(encodedLike: original)))
+    }
+    let best = (candidates + [deleted]).first { result in
+      isRight(result)
+        && AddedMistakes(from: (tree, after), to: (result.tree, result.compilation), cache: cache)?
+          .find().harmful
+          .contains(where: \.isLossOfFile) == false
+    }
+    return best ?? (isRight(deleted) ? deleted : kept)
   }
 
   /// Takes the first slot that gives the key its value, or else the first that leaves errors to report.
@@ -145,4 +164,8 @@ extension ConfigValue {
   fileprivate var secretType: SecretType? {
     if case .secret(let scalar) = content { scalar.type } else { nil }
   }
+}
+
+extension Diagnostic {
+  var isLossOfFile: Bool { code == .layerRemoved || code == .fileEmpty }
 }

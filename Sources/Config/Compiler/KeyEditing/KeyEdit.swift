@@ -32,6 +32,8 @@ package struct KeyEdit: Sendable {
   package private(set) var files: [String] = []
   /// The consequences that the changed values don't show.
   package private(set) var warnings: [String] = []
+  /// True if unsetting a key had to delete or empty a layer's file, and nothing else needs `[allow-prune]`.
+  package private(set) var waivesLostLayer: Bool = false
   private(set) var request: KeyRequest
   let cache: CompileCache
   private let original: SourceTree
@@ -84,6 +86,7 @@ package struct KeyEdit: Sendable {
     try checkAdditions(of: newKeys)
     try checkDeletions()
     try checkPlaintext()
+    waivesLostLayer = losesOnlyLayers()
     for key in keys {
       let steps: [Explanation.Step] = explainer.explain(key).steps
       places[key] = steps.first.map {
@@ -117,6 +120,11 @@ package struct KeyEdit: Sendable {
     all.removeAll { [.secretUnsealed, .secretInconsistent].contains($0.code) }
     return all.isEmpty
       ? [] : StandingWarnings(in: [original], cache: cache).added(among: all, in: tree)
+  }
+
+  /// The mistakes that the edit adds, as warnings.
+  package var mistakes: [Diagnostic] {
+    AddedMistakes(from: (original, before), to: (tree, after), cache: cache)?.find().harmful ?? []
   }
 
   func explainer(of tree: SourceTree, _ compilation: Compilation) -> Explainer? {
@@ -238,6 +246,14 @@ package struct KeyEdit: Sendable {
     throw EditableFile.Problem(
       "\(shortList(of: deleted.map(\.text))) would inherit no value. To delete \(deleted.count == 1 ? "the key" : "these keys"), pass --delete"
     )
+  }
+
+  private func losesOnlyLayers() -> Bool {
+    guard !unsetKeys.isEmpty, mistakes.contains(where: \.isLossOfFile) else { return false }
+    let history = CommitHistory(by: []) { [original] in $0 == 1 ? original : nil }
+    return Admission(of: tree, after: history, cache: cache).objections.allSatisfy {
+      $0.diagnostic.isLossOfFile || $0.rule.waiver(among: [.prune]) == nil
+    }
   }
 
   /// A push would leak the secret, whatever the reconciler then does.

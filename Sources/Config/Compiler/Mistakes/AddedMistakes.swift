@@ -24,6 +24,18 @@ struct AddedMistakes {
     changes = KeySpaceDiff(from: self.old.keySpace, to: self.new.keySpace).changes
   }
 
+  /// Returns nil if either tree has errors.
+  init?(
+    from old: (tree: SourceTree, result: Compilation),
+    to new: (tree: SourceTree, result: Compilation), cache: CompileCache
+  ) {
+    guard let before = old.result.keySpace, let after = new.result.keySpace else { return nil }
+    self.init(
+      from: Side(old.result, keySpace: before, tree: old.tree),
+      to: Side(new.result, keySpace: after, tree: new.tree),
+      for: .all, cache: cache.unfiltered)
+  }
+
   /// Returns the mistakes, as warnings. Those in `harmless` leave the source's keys as they are.
   func find() -> (harmful: [Diagnostic], harmless: [Diagnostic]) {
     let files: [SourceTree.Difference] = new.tree.differences(from: old.tree)
@@ -39,10 +51,15 @@ struct AddedMistakes {
       .added(in: new.tree, since: mistakes(of: old, among: files.compactMap(\.old)), in: old.tree) {
         isMove(from: $0, to: $1, &documents)
       }
+    let values = GivenValues(from: old, to: new, changes: changes)
+    let emptied = EmptiedFiles.mistakes(among: files, in: values, cache: cache)
     let places = Set(written.map(\.span))
     let all: [Diagnostic] =
       written + (replacedTypes() + emptiedValues()).filter { !places.contains($0.span) }
-      + lostOverrides()
+      + emptied.filter { file in
+        !written.contains { ($0.code, $0.span.file) == (file.code, file.span.file) }
+      }
+      + lostOverrides(among: files, in: values, besides: emptied)
     guard !all.isEmpty else { return ([], []) }
     let isAffected: (String) -> Bool = affectedFiles(among: files, &documents)
     func isHarmful(_ mistake: Diagnostic) -> Bool {
@@ -109,18 +126,16 @@ struct AddedMistakes {
     }.uniqueByPlace()
   }
 
-  private func lostOverrides() -> [Diagnostic] {
+  private func lostOverrides(
+    among files: [SourceTree.Difference], in values: GivenValues, besides emptied: [Diagnostic]
+  ) -> [Diagnostic] {
     guard new.settings.hasLayers || old.settings.hasLayers else { return [] }
-    let guarded = Set(new.diagnostics.filter { $0.code == .composeRemoved }.map(\.span.file))
-    let lost: [Diagnostic] = LostLayers(
-      filesIn: new.tree, since: old.tree, settings: new.settings, cache: cache
-    )
-    .diagnostics(from: old.keySpace, to: new.keySpace, severity: .warning)
-    .filter { !guarded.contains($0.span.file) }
-    let orphans: [Diagnostic] = OrphanedOverrides(
-      from: (old.tree, old.settings), to: (new.tree, new.settings), cache: cache
-    ).warnings(besides: guarded.union(lost.map(\.span.file)), findsMistakes: true)
-    return lost.map { $0.asMistake() } + orphans
+    let lost = LostLayers(in: values, cache: cache).mistakes(among: files)
+    return lost
+      + OrphanedOverrides(
+        from: (old.tree, old.settings), to: (new.tree, new.settings), cache: cache
+      )
+      .warnings(besides: Set((emptied + lost).map(\.span.file)), findsMistakes: true)
   }
 
   /// Returns true if a mistake that leaves one file for another is live already. In another environment, it is new.

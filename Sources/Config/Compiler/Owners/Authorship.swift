@@ -21,20 +21,17 @@ package struct Authorship: Sendable {
   package var byFile: [String: [Author]] = [:]
 
   package init() {}
-}
 
-extension CommitHistory {
   /// Counts some commits as approved by further people.
   package mutating func add(approvers: [CommitID: [String]]) {
     guard !approvers.isEmpty else { return }
-    func approved(_ authors: [Authorship.Author]) -> [Authorship.Author] {
+    func approved(_ authors: [Author]) -> [Author] {
       authors.map {
         .init(of: $0.commit, addresses: $0.addresses + approvers[$0.commit, default: []])
       }
     }
-    authors? += commit.flatMap { approvers[$0] } ?? []
-    authorship.all = approved(authorship.all)
-    authorship.byKey = authorship.byKey.mapValues(approved)
-    authorship.byFile = authorship.byFile.mapValues(approved)
+    all = approved(all)
+    byKey = byKey.mapValues(approved)
+    byFile = byFile.mapValues(approved)
   }
 }

@@ -5,15 +5,13 @@ extension OwnerStage {
   private static let settingsPlace: SourceSpan = .init(file: Settings.fileName)
 
   /// Checks the changes of `owners`, `onCall`, `bots`, `delegate` and access.yaml.
-  ///
-  /// - Parameter restoresServices: true if someone on call rolls back the bindings of services.
-  mutating func checkRules(restoresServices: Bool) {
-    guard !owners.isEmpty, !keepsRules else { return }
+  mutating func checkRules() {
+    guard !keepsRules else { return }
     checkOldEntries()
     checkNewEntries()
     checkGroup(\.onCall, named: "onCall")
     checkGroup(\.bots, named: "bots")
-    checkAccess(exemptingServices: restoresServices)
+    checkAccess()
     checkDelegation()
   }
 
@@ -27,7 +25,8 @@ extension OwnerStage {
       }
       for entry in owners.governing(prefix) {
         require(
-          [entry], of: authors, for: .file(Settings.fileName), at: Self.settingsPlace, key: prefix
+          [entry], of: authors, for: .file(Settings.fileName), under: .ownership,
+          at: Self.settingsPlace, key: prefix
         ) {
           "'\(text)' is delegated by \($0), who does not own '\(entry.prefix)'"
         }
@@ -44,7 +43,8 @@ extension OwnerStage {
     }
     for (prefix, entry) in owners.entries where prefix.parent.flatMap(owners.owners) == nil {
       require(
-        [entry], of: authors, for: .file(Settings.fileName), at: Self.settingsPlace, key: prefix
+        [entry], of: authors, for: .file(Settings.fileName), under: .ownership,
+        at: Self.settingsPlace, key: prefix
       ) {
         "'\(name)' is changed by \($0), who does not own '\(entry.prefix)'"
       }
@@ -66,6 +66,7 @@ extension OwnerStage {
         guard seen.insert(next?.prefix).inserted else { continue }
         require(
           [old, next].compactMap(\.self), of: authors, for: .file(Settings.fileName),
+          under: .ownership,
           at: settings.owners[folder]?.span ?? Self.settingsPlace, key: folder
         ) {
           "the owners of '\(old.prefix)' are changed by \($0), who is not one of them"
@@ -84,7 +85,8 @@ extension OwnerStage {
           continue
         }
         require(
-          [old], of: contributors(toOwnersOf: folder), for: .file(Settings.fileName), at: new.span,
+          [old], of: contributors(toOwnersOf: folder), for: .file(Settings.fileName),
+          under: .ownership, at: new.span,
           key: folder
         ) {
           "'\(new.prefix)' is assigned owners by \($0), who does not own '\(old.prefix)'"
@@ -101,12 +103,11 @@ extension OwnerStage {
   }
 
   /// A change of access needs the owners of all keys that it covers.
-  private mutating func checkAccess(exemptingServices: Bool) {
+  private mutating func checkAccess() {
     let rights = AccessRights(settings.access)
     // For each refused commit, the identities and prefixes whose access has changed since.
     var changedLater: [Int: Set<[ExactText]>] = [:]
-    for change in BindingChange.all(from: last?.settings.access, to: settings.access)
-    where !(exemptingServices && change.isOfService) {
+    for change in BindingChange.all(from: last?.settings.access, to: settings.access) {
       let difference: AccessDifference = change.difference
       let authors: [Contributor] = attribution.contributors(to: Settings.accessFileName) {
         index, earlier in
@@ -124,11 +125,12 @@ extension OwnerStage {
       let concerned: [Owners] =
         change.keys.isFolder
         ? owners.governing(folder) : [owners.owners(of: folder)].compactMap(\.self)
-      let errorCount: Int = diagnostics.count
-      for entry in concerned where diagnostics.count == errorCount {
+      let errorCount: Int = denials.count
+      for entry in concerned where denials.count == errorCount {
         require(
           [entry] + deputies.filter(entry.mayBeReplaced), of: authors,
-          for: .file(Settings.accessFileName), at: place,
+          for: .file(Settings.accessFileName),
+          under: change.isOfService ? .serviceBinding : .ownership, at: place,
           key: entry.prefix.folder
         ) {
           "the access change '\(difference.text)' is made by \($0), who does not own '\(entry.prefix)'"

@@ -6,6 +6,7 @@ import ConfigModel
 /// commit of a source is judged by its own addresses, and needs no review.
 struct OwnerStage {
   private struct NeedKey: Hashable {
+    let rule: Rule
     let owners: Set<Account>
     let commit: CommitID?
   }
@@ -19,21 +20,22 @@ struct OwnerStage {
   let attribution: Attribution
   /// True if configsync.yaml and access.yaml are those of the commit before.
   let keepsRules: Bool
-  private(set) var diagnostics: [Diagnostic] = []
-  private(set) var needs: [ReviewNeed] = []
+  private let keys: KeySpace
+  private(set) var denials: [Objection] = []
+  private var needs: [(key: NeedKey, need: ReviewNeed)] = []
   private var needIndices: [NeedKey: Int] = [:]
+  private var denialCounts: [Rule: Int] = [:]
 
   /// - Parameter author: the author or signer of the compiled commit.
   init(
-    _ settings: Settings, _ tree: SourceTree, by author: Contributor,
-    merging authorship: Authorship,
+    _ settings: Settings, _ tree: SourceTree, keys: KeySpace, by author: Contributor,
     after last: CommitHistory.Published?, cache: CompileCache
   ) {
+    self.keys = keys
     self.settings = settings
     self.last = last
     owners = last?.settings.owners ?? settings.owners
     attribution = Attribution(of: tree, by: author, after: last, cache: cache)
-    attribution.authorship = authorship
     keepsRules =
       last != nil
       && [Settings.fileName, Settings.accessFileName].allSatisfy {
@@ -41,13 +43,25 @@ struct OwnerStage {
       }
   }
 
-  var hasObjections: Bool { !diagnostics.isEmpty || !needs.isEmpty }
+  /// - Parameter authorship: the authors of the merged commits, as far as they are known.
+  func objections(given authorship: Authorship) -> [Objection] {
+    guard !owners.isEmpty else { return [] }
+    var stage = self
+    attribution.authorship = authorship
+    stage.checkRules()
+    stage.check(keys)
+    return stage.denials + stage.needs.map { Objection($0.key.rule, needing: $0.need) }
+  }
+
+  /// Each rule has a limit of its own, so that the errors of an excused one can't crowd out the others.
+  private func mayDeny(under rule: Rule) -> Bool {
+    denialCounts[rule, default: 0] < CompilerLimits.ownerFindings
+  }
 
   /// Checks the authors of each changed key, even those of refused commits.
   ///
   /// - Complexity: O(*n*) in keys, and O(*m*) in owners and refused commits for each that changes.
-  mutating func check(_ keySpace: KeySpace) {
-    guard !owners.isEmpty else { return }
+  private mutating func check(_ keySpace: KeySpace) {
     let diff = KeySpaceDiff(from: last?.keySpace ?? .empty, to: keySpace)
     let uses = diff.changes.compactMap { change in
       change.new.flatMap {
@@ -69,11 +83,12 @@ struct OwnerStage {
             ruling.identity(of: $0.prefix.folder), ruling.identity(of: $1.prefix.folder))
         })
       else { continue }
-      guard diagnostics.count < CompilerLimits.ownerFindings else { return }
+      guard mayDeny(under: .keyOwner) else { return }
       // The line of a deleted key may be gone, too, so only its file is named.
       let place = change.new?.origin ?? SourceSpan(file: change.old?.origin.file ?? "")
       require(
-        [entry], of: attribution.contributors(to: change), for: .key(change.key), at: place,
+        [entry], of: attribution.contributors(to: change), for: .key(change.key), under: .keyOwner,
+        at: place,
         key: change.key
       ) {
         "'\(change.key)' is \(change.kind.rawValue) by \($0), who does not own it"
@@ -106,7 +121,8 @@ struct OwnerStage {
         // Anyone may copy a secret that a key without owners has.
         guard entries.count == keys.count else { continue }
         require(
-          entries, of: change.authors, for: .key(change.key), at: item.origin, key: change.key
+          entries, of: change.authors, for: .key(change.key), under: .keyOwner, at: item.origin,
+          key: change.key
         ) {
           "the secret in '\(keys[0])' is copied to '\(change.key)' by \($0), who does not own it"
         }
@@ -124,12 +140,13 @@ struct OwnerStage {
   ///   - message: returns the error for the name of the first contributor.
   mutating func require(
     _ entries: [Owners], of authors: [Contributor], for subject: ReviewNeed.Subject,
+    under rule: Rule,
     at place: SourceSpan, key: ConfigPath, _ message: (String) -> String
   ) {
     func isOutside(_ author: Contributor) -> Bool { !entries.contains { author.isAmong($0) } }
     let accounts = Set(entries.flatMap(\.accounts))
     guard !accounts.isEmpty else {
-      return deny(authors.filter(isOutside), entries[0], at: place, key: key, message)
+      return deny(authors.filter(isOutside), entries[0], under: rule, at: place, key: key, message)
     }
     guard let last, authors.contains(where: isOutside) else { return }
     let editors: [Contributor] =
@@ -138,26 +155,29 @@ struct OwnerStage {
       case .file(let name): attribution.editors(of: name)
       }
     for author in editors + authors where isOutside(author) {
-      let id = NeedKey(owners: accounts, commit: author.commit)
+      let id = NeedKey(rule: rule, owners: accounts, commit: author.commit)
       let index: Int = needIndices[id] ?? needs.count
       if index == needs.count {
         needIndices[id] = index
         needs.append(
-          ReviewNeed(
-            owners: accounts.sorted(), commit: author.commit, approval: author.approval, span: place
+          (
+            id,
+            ReviewNeed(
+              owners: accounts.sorted(), commit: author.commit, approval: author.approval,
+              span: place
+            )
           ))
       }
-      if needs[index].subjects.last != subject { needs[index].subjects.append(subject) }
+      if needs[index].need.subjects.last != subject { needs[index].need.subjects.append(subject) }
     }
   }
 
   private mutating func deny(
-    _ denied: [Contributor], _ entry: Owners, at place: SourceSpan, key: ConfigPath,
+    _ denied: [Contributor], _ entry: Owners, under rule: Rule, at place: SourceSpan,
+    key: ConfigPath,
     _ message: (String) -> String
   ) {
-    guard let author = denied.first, diagnostics.count < CompilerLimits.ownerFindings else {
-      return
-    }
+    guard let author = denied.first, mayDeny(under: rule) else { return }
     let names: [String] = entry.people.sorted().map(\.text)
     var hint: String =
       "only a commit by " + names.prefix(OwnerStage.namedInHint).joined(separator: ", ")
@@ -171,8 +191,11 @@ struct OwnerStage {
         ". If it is already on the branch, revert it, or have an owner review it and push a commit "
         + "with the trailer '\(Approval.line(for: approvals))'"
     }
-    diagnostics.append(
-      Diagnostic(
-        .ownerDenied, at: place, key: key, message(author.name(outside: entry)), hint: hint))
+    denialCounts[rule, default: 0] += 1
+    denials.append(
+      Objection(
+        rule,
+        Diagnostic(
+          .ownerDenied, at: place, key: key, message(author.name(outside: entry)), hint: hint)))
   }
 }

@@ -57,13 +57,24 @@ package struct ReviewNeed: Hashable, Sendable {
 
   /// Joins the needs that have the same owners, in the order of their first appearance.
   package static func byOwners(_ needs: [ReviewNeed]) -> [ReviewNeed] {
+    joined(needs, by: \.owners)
+  }
+
+  /// Joins those that also have the same commit.
+  static func byCommit(_ needs: [ReviewNeed]) -> [ReviewNeed] {
+    joined(needs) { ReviewNeed(owners: $0.owners, commit: $0.commit, span: SourceSpan(file: "")) }
+  }
+
+  private static func joined<Key: Hashable>(_ needs: [ReviewNeed], by key: (ReviewNeed) -> Key)
+    -> [ReviewNeed]
+  {
     var joined: [ReviewNeed] = []
-    var places: [[Account]: Int] = [:]
+    var places: [Key: Int] = [:]
     for need in needs {
-      if let index: Int = places[need.owners] {
+      if let index: Int = places[key(need)] {
         joined[index].subjects += need.subjects
       } else {
-        places[need.owners] = joined.count
+        places[key(need)] = joined.count
         joined.append(need)
       }
     }

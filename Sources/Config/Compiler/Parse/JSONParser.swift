@@ -31,8 +31,8 @@ struct JSONParser {
       if parser.at == text.bytes.count {
         parser.diagnostics.append(
           Diagnostic(
-            .jsonEmpty, .warning, at: text.span(0, 0), "the file is empty, which is not valid JSON",
-            hint: "restore its content, or write '{}'"
+            .fileEmpty, .warning, at: text.span(0, 0), "the file is empty, which is not valid JSON",
+            hint: "restore its content, or delete the file"
           ).asMistake())
         return ConfigValue(.null, at: text.span(0, 0))
       }

@@ -33,100 +33,73 @@ public struct CommitHistory {
     case unknown(String)
   }
 
+  /// The knowledge of what a source has published.
+  public enum Baseline: Sendable {
+    /// It has published no keys.
+    case empty
+    /// `tree(1)` is live, even if this release would refuse it.
+    case parent
+    /// The latest earlier commit that compiles is presumed to be live.
+    case latestValid
+  }
+
   /// The number of commits to go back in search of one that compiles.
   private static let limit = 50
   /// The mail addresses of the people who answer for the change: those of the signer, or else of
   /// the author. For changes that are not committed yet they are nil, and owners are not checked.
   package var authors: [String]?
-  package var authorship = Authorship()
-  /// The compiled commit; nil if it is unknown.
-  private(set) var commit: CommitID?
-  private(set) var isMerge: Bool = false
+  /// The compiled commit, or the one that a hook is about to make; nil if it is unknown.
+  package var message: CommitFacts?
+  /// The waivers in the commit's message.
+  package var waivers: Set<Waiver>
+  let baseline: Baseline
   /// Returns the tree of the commit that is the given number of commits back; nil if there is none.
   /// `tree(1)` is the commit before the compiled one.
   package let tree: (Int) throws -> SourceTree?
   /// Returns the metadata of the same commit as `tree`; nil if it is unknown.
-  private var facts: (Int) throws -> CommitFacts? = { _ in nil }
+  let facts: (Int) throws -> CommitFacts?
   /// The commits that were refused after `tree(1)`, newest first.
   private var carried: [CarriedCommit] = []
-  /// True if `tree(1)` is known to be published.
-  let isPublished: Bool
-  /// True if the commit may delete any number of keys, because its message says so or because the
-  /// source has not published any.
-  private(set) var allowsPrune: Bool
-  /// True if the source has not published any keys, so that none can be deleted.
-  let isFirst: Bool
-  /// True if the commit is a rollback that is exempt from rules about the size or direction of a change.
-  public var isExemptRollback: Bool = false
-  /// True if a `RollbackSearch` has found that the commit only restores previously live values.
-  package var restoresLiveValues: Bool = false
-  /// True if the commit's changes of services' bindings only undo earlier ones.
-  package var restoresBindings: Bool = false
-  /// True if people who are on call wrote all commits of the pull request, whoever its merge names as the author.
-  package var isProposedOnCall: Bool = false
-  /// True if the commit says that it is a revert, and a `RollbackMatch` has confirmed that.
-  package var isConfirmedRevert: Bool = false
-  /// True if the commit is a rollback, or old history, and so needs no consent for a lost layer.
-  package var mayLoseLayers: Bool = false
-  /// True if the commit may have been live before, so that no `Mistake` refuses it.
-  package var mayAddMistakes: Bool = false
-  /// The consents in the commit's message.
-  package var waivers: Set<Waiver> = []
-  /// True if the commit's message says that it is a revert.
-  package var claimsRevert: Bool = false
-  /// True if the commit may turn secrets into plaintext.
-  public var allowsPlaintext: Bool = false
-  /// True if a working tree without changes is warned of secrets that the latest commit has declassified.
-  public var warnsOfLatestCommit: Bool = false
 
-  /// - Parameter tree: throws if a commit exists but can't be read.
-  public init(
-    by authors: [String]?, allowsPrune: Bool = false, isFirst: Bool = false,
-    afterPublished isPublished: Bool = false,
+  /// - Parameters:
+  ///   - facts: the metadata of the same commits as `tree`. Those that do not compile count as refused.
+  ///   - tree: throws if a commit exists but can't be read.
+  package init(
+    by authors: [String]?, waivers: Set<Waiver> = [], baseline: Baseline = .latestValid,
+    facts: @escaping (Int) throws -> CommitFacts? = { _ in nil },
     _ tree: @escaping (Int) throws -> SourceTree?
   ) {
     self.authors = authors
-    self.isPublished = isPublished
-    self.allowsPrune = allowsPrune
-    waivers = allowsPrune ? [.prune] : []
-    self.isFirst = isFirst
+    self.waivers = waivers
+    self.baseline = baseline
+    self.facts = facts
     self.tree = tree
   }
 
   /// - Parameters:
   ///   - signer: the signer of the commit, if signatures are required. The author's name is no
   ///     proof, since the committer chooses it.
-  ///   - isFirst: true if the source has not published any keys, so that none can be deleted.
-  ///   - isPublished: true if `tree(1)` is published, even if this version of the program would
-  ///     refuse it.
   ///   - carried: the commits that were refused after `tree(1)`, newest first.
-  ///   - facts: the metadata of the same commits as `tree`. Those that do not compile count as
-  ///     refused.
-  ///   - tree: throws if a commit exists but can't be read.
   public init(
-    of commit: CommitFacts, signedBy signer: Signer? = nil, isFirst: Bool = false,
-    afterPublished isPublished: Bool = false, carrying carried: [CarriedCommit] = [],
+    of commit: CommitFacts, signedBy signer: Signer? = nil, baseline: Baseline = .latestValid,
+    carrying carried: [CarriedCommit] = [],
     facts: @escaping (Int) throws -> CommitFacts? = { _ in nil },
     _ tree: @escaping (Int) throws -> SourceTree?
   ) {
     self.init(
-      by: signer?.addresses ?? [commit.author.email], isFirst: isFirst,
-      afterPublished: isPublished, tree)
-    self.commit = commit.commit
-    isMerge = commit.parents.count > 1
+      by: signer?.addresses ?? [commit.author.email], waivers: Waiver.all(in: commit.trailers),
+      baseline: baseline, facts: facts, tree)
+    message = commit
     self.carried = carried
-    self.facts = facts
-    consent(to: commit.trailers)
   }
 
-  /// Takes the consents from some trailers.
-  package mutating func consent(to trailers: [CommitFacts.Trailer]) {
-    allowsPrune = isFirst || PruneStage.isAllowed(by: trailers)
-    waivers = Waiver.all(in: trailers)
-    allowsPlaintext = waivers.contains(.plaintext)
+  /// Nil for changes that are not committed yet.
+  var author: Contributor? {
+    guard let authors else { return nil }
+    var author = Contributor(authors, of: message?.commit)
+    author.isMerger = message?.parents.count ?? 0 > 1
+    return author
   }
-
-  var isExemptFromMistakes: Bool { isFirst || mayAddMistakes || mayLoseLayers || isExemptRollback }
 
   /// The history of a tree without an author or earlier commits.
   public static var none: CommitHistory { CommitHistory(by: nil) { _ in nil } }
@@ -136,7 +109,7 @@ public struct CommitHistory {
   ///
   /// - Parameter last: what `last(before:from:looksBack:_:by:)` found.
   func losingSettings(_ tree: SourceTree, after last: Last) -> Diagnostic? {
-    guard !isFirst, !tree.hasSettings else { return nil }
+    guard baseline != .empty, !tree.hasSettings else { return nil }
     let before: Settings? =
       if case .known(let published) = last { published.settings } else {
         // If this tree can't be read, `last` is unknown, which is an error already.
@@ -155,7 +128,7 @@ public struct CommitHistory {
   /// Returns a warning if the commit changes the name of its source. A reconciler that was started
   /// without a name stops at such a commit.
   func renaming(_ tree: SourceTree, to settings: Settings) -> Diagnostic? {
-    guard !isFirst, let before = try? self.tree(1),
+    guard baseline != .empty, let before = try? self.tree(1),
       let old = before.file(at: Settings.fileName), let new = tree.file(at: Settings.fileName),
       old.objectID == nil || old.objectID != new.objectID,
       let name = readSettings(before)?.name, name != settings.name
@@ -191,14 +164,16 @@ public struct CommitHistory {
       } catch {
         return .unknown("\(error)")
       }
-      guard let tree = found, tree.hasSettings || !isAdopted || isPublished else { return .nothing }
+      guard let tree = found, tree.hasSettings || !isAdopted || baseline == .parent else {
+        return .nothing
+      }
       isAdopted = tree.hasSettings
       let old = readSettings(tree)
       isAsked = isAsked || (old?.looksBack ?? true)
       // A commit that does not compile was refused, and then the rules of the commit before it
       // still apply. To find out, this commit is compiled even if it has no rules, unless it is
       // known to be published or the new tree is not committed yet.
-      if !isAsked, isPublished || authors == nil { return .nothing }
+      if !isAsked, baseline == .parent || authors == nil { return .nothing }
       let compilation = compileValues(tree, cache, by: deadline)
       // After a failure of the machine it is unknown whether this commit was refused. Older owners
       // must not replace its own.

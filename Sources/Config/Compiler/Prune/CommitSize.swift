@@ -31,7 +31,7 @@ enum CommitSize {
     _ history: CommitHistory,
     _ cache: CompileCache
   ) -> [Diagnostic] {
-    var size = Size(of: keySpace, after: history.isFirst ? .nothing : last)
+    var size = Size(of: keySpace, after: history.baseline == .empty ? .nothing : last)
     if size.changes == 0, history.authors == nil, isExceeded(by: keySpace) {
       size = Size(
         of: keySpace,

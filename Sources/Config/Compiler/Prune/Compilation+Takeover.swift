@@ -14,11 +14,10 @@ extension Compilation {
     let unknown = KeySpace.Item(value: [], origin: SourceSpan(file: Settings.fileName))
     let last = CommitHistory.Published(
       self, keySpace: KeySpace(keys.map { ($0, unknown) }), tree: SourceTree([]))
-    let history = CommitHistory(by: [], allowsPrune: PruneStage.isAllowed(by: trailers)) { _ in nil
-    }
     let missing: [String] = keys.filter { keySpace[$0] == nil }.prefix(PruneStage.examples).map(
       \.text)
-    var errors: [Diagnostic] = PruneStage.findings(keySpace, after: last, history, settings)
+    var errors: [Diagnostic] = PruneStage(from: last, to: keySpace, under: settings).objections
+      .filter { $0.rule.waiver(among: Waiver.all(in: trailers)) == nil }.map(\.error)
     for index in errors.indices {
       errors[index].message += "; the handover includes " + missing.joined(separator: ", ")
       errors[index].related = []

@@ -13,10 +13,23 @@ struct PruneLimits: Sendable {
 ///
 /// The limits are those of the commit before, so that no commit can raise its own. The first commit
 /// has nothing to delete.
-enum PruneStage {
+struct PruneStage {
   static let trailer: String = Waiver.prune.trailer
   /// Number of deleted keys that a finding shows.
   static let examples = 5
+
+  private let last: CommitHistory.Published
+  private let keySpace: KeySpace
+  private let settings: Settings
+  private let removed: [KeySpaceDiff.Change]
+
+  /// - Complexity: O(*n*) in changed keys.
+  init(from last: CommitHistory.Published, to keySpace: KeySpace, under settings: Settings) {
+    self.last = last
+    self.keySpace = keySpace
+    self.settings = settings
+    removed = KeySpaceDiff(from: last.keySpace, to: keySpace).changes.filter { $0.kind == .removed }
+  }
 
   /// Returns whether the trailers of a message allow any number of deletions.
   static func isAllowed(by trailers: [CommitFacts.Trailer]) -> Bool { isSet(trailer, in: trailers) }
@@ -32,30 +45,24 @@ enum PruneStage {
     MailAddress.lowercased(left) == MailAddress.lowercased(right)
   }
 
-  /// Returns the findings about deleted keys.
-  ///
-  /// - Complexity: O(*n*) in changed keys, and O(*p*) in protected patterns for each deleted key.
-  static func findings(
-    _ keySpace: KeySpace, after last: CommitHistory.Published?, _ history: CommitHistory,
-    _ settings: Settings, cache: CompileCache = CompileCache()
-  ) -> [Diagnostic] {
-    guard let last, !history.isFirst else { return [] }
-    let removed = KeySpaceDiff(from: last.keySpace, to: keySpace).changes.filter {
-      $0.kind == .removed
-    }
+  /// Delegated keys stay in the store, but would lose their protection.
+  private var deleted: [KeySpaceDiff.Change] {
+    removed.filter { !settings.delegated.contains($0.key) }
+  }
+
+  /// - Complexity: O(*p*) in protected patterns for each deleted key.
+  var objections: [Objection] {
     guard !removed.isEmpty else { return [] }
-    // Delegated keys stay in the store, but would lose their protection.
-    let deleted: [KeySpaceDiff.Change] = removed.filter { !settings.delegated.contains($0.key) }
-    let limited: [KeySpaceDiff.Change] =
-      history.allowsPrune
-      ? withoutConsent(deleted, after: last, by: history.authors, cache: cache) : deleted
-    var limit: Diagnostic? =
-      limited.isEmpty ? nil : limitFinding(limited, keySpace, last, history, settings)
-    if history.allowsPrune {
-      limit?.hint =
-        "another author's refused commit deletes these keys: revert it, or add the trailer '\(trailer): true' to a commit that deletes nothing else"
-    }
-    return [limit].compactMap(\.self) + protectedFindings(removed, last.settings.protected)
+    return [limitFinding(deleted).map { Objection(.prune, $0) }].compactMap(\.self)
+      + Self.protectedFindings(removed, last.settings.protected).map { Objection(.protect, $0) }
+  }
+
+  /// Returns the objection that remains after a waiver, because other authors' refused commits exceed the limits.
+  func objection(afterWaiverBy authors: [String]?, cache: CompileCache) -> Objection? {
+    var limit = limitFinding(Self.withoutConsent(deleted, after: last, by: authors, cache: cache))
+    limit?.hint =
+      "another author's refused commit deletes these keys: revert it, or add the trailer '\(Self.trailer): true' to a commit that deletes nothing else"
+    return limit.map { Objection(.prune, $0) }
   }
 
   /// Returns the deletions that a commit only carries for other authors, if its consent is for deletions of its own.
@@ -75,20 +82,17 @@ enum PruneStage {
     return []
   }
 
-  private static func limitFinding(
-    _ removed: [KeySpaceDiff.Change], _ keySpace: KeySpace, _ last: CommitHistory.Published,
-    _ history: CommitHistory, _ settings: Settings
-  ) -> Diagnostic? {
-    let severity: Diagnostic.Severity = history.authors == nil ? .warning : .error
+  private func limitFinding(_ removed: [KeySpaceDiff.Change]) -> Diagnostic? {
+    guard !removed.isEmpty else { return nil }
     let hint: String = Waiver.prune.advice
-    let related = removed.prefix(examples).compactMap { change in
+    let related = removed.prefix(Self.examples).compactMap { change in
       change.old.map {
         Diagnostic.Related(SourceSpan(file: $0.origin.file), "'\(change.key)' was defined here")
       }
     }
     if keySpace.count == 0 {
       return Diagnostic(
-        .pruneEmpty, severity, at: SourceSpan(file: Settings.fileName),
+        .pruneEmpty, at: SourceSpan(file: Settings.fileName),
         "the commit publishes nothing, and deletes all \(last.keySpace.count) keys", hint: hint,
         related: related)
     }
@@ -97,14 +101,14 @@ enum PruneStage {
       !unmatchedBefore.contains($0)
     }) {
       return Diagnostic(
-        .pruneEmpty, severity, at: SourceSpan(file: Settings.fileName),
+        .pruneEmpty, at: SourceSpan(file: Settings.fileName),
         "the commit deletes all keys under '\(entry)', which this source publishes", hint: hint,
         related: related)
     }
     guard let limit = last.settings.prune?.exceeded(by: removed.count, of: last.keySpace.count)
     else { return nil }
     return Diagnostic(
-      .pruneLimit, severity, at: settings.prune?.span ?? SourceSpan(file: Settings.fileName),
+      .pruneLimit, at: settings.prune?.span ?? SourceSpan(file: Settings.fileName),
       "the commit deletes \(removed.count) of \(last.keySpace.count) keys, which exceeds \(limit)",
       hint: hint, related: related)
   }

@@ -1,9 +1,11 @@
 extension FindingGuide {
   /// The guides for schemas and feature flags, in the format of `text`.
   static let validationText: String = """
-    json.empty
-    A JSON file is empty, as after a failed export, so its keys are deleted.
-    Restore its content, or write `{}`.
+    file.empty
+    A file that still exists has no values, as after a failed generator, and a value that it gave changes or disappears. \
+    That includes a file with only comments or `null`, and a blank raw file. An empty JSON file is always reported.
+    Restore its content, or delete it. In YAML, `{}` removes a file's last value. `[allow-prune]` and `[allow-ambiguous]` \
+    both waive the error.
     key.misplaced
     A warning: a lower layer or related files have this setting one level higher or lower.
     Correct the indentation. If both are intended, set both in this file.
@@ -13,9 +15,10 @@ extension FindingGuide {
     or moves this one.
     Rename or remove the override. If it should stay, add the trailer `Configsync-Allow-Prune: true`.
     layer.removed
-    A file under `layers` was deleted or emptied while another layer has it, or a namespace no longer lists a layer, \
-    and that changes values.
-    Restore the file or the entry. If the change is intended, add the trailer `Configsync-Allow-Prune: true`.
+    A layer's file was deleted, or the settings no longer use it, and a value that it gave changes or disappears. That \
+    is allowed if the commit also deletes the name from a file that stays, or removes all files of the service.
+    Restore the layer. To inherit all values, leave `{}` in a YAML file. If the change is intended, add the trailer \
+    `Configsync-Allow-Prune: true`.
     text.conflict
     A raw file contains the markers of a merge conflict.
     Resolve the conflict.
@@ -56,7 +59,7 @@ extension FindingGuide {
     Change the string to match.
     schema.format
     A string doesn't have the required `format`, such as a date, host name or URI. For a \
-    format beyond the schema's own draft, such as `cidr`, this is a warning with `formats: warn`.
+    format beyond the schema's own draft, such as `cidr`, a violation that is already live is only a warning, unless you set `formats: enforce`.
     Follow the example in the hint.
     schema.items
     A list violates `uniqueItems` or `contains`, or has more items than the schema allows.

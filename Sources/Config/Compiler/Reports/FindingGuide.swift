@@ -115,10 +115,6 @@ public struct FindingGuide: Sendable {
     would lose an author, a trailer or a signature that it needs, or would apply its commits one by one.
     Use a merge commit. For a deletion, you can instead add `[allow-prune]` to the pull request's title. \
     GitHub squashes a single commit under its own subject, so add it there.
-    compose.removed
-    A layer was removed or emptied, and that changes values: services would get the inherited ones, or none. \
-    Rollbacks are exempt. In a working tree, this is a warning.
-    Restore the file. If the change is intended, add the trailer `Configsync-Allow-Prune: true`.
     key.complex
     A YAML key is a map or a sequence.
     Use a string, number, boolean or null as the key.
@@ -350,7 +346,8 @@ public struct FindingGuide: Sendable {
     Rename it to `configsync.yaml` or `access.yaml`.
     config.unused
     A warning: a rule under `files` applies to no file, or an `owners` entry or a policy's pattern covers no key. \
-    Or a policy doesn't get keys that a pattern is meant for: those inside a value, or those that only an import declares.
+    Or a policy doesn't get keys that a pattern is meant for: those inside a value, or those that only an import declares. \
+    Or a setting has a value that no longer has an effect, such as `rollbacks: checked`.
     Write a file pattern relative to `root`, such as `*/app.yaml`, and put it before rules that match the same files. \
     Write keys in full.
     config.invalid

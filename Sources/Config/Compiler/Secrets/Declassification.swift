@@ -114,22 +114,16 @@ public struct Declassification {
 }
 
 extension CommitHistory {
-  /// Returns the diagnostics for secrets of the previous commit that are plaintext in `keySpace`, and
+  /// Returns the diagnostics for secrets of the live commit that are plaintext in `keySpace`, and
   /// for its properties that have another spelling.
   ///
-  /// If the previous commit is unavailable or no longer compiles, nothing is reported: old history must not block
-  /// a repository.
+  /// A working tree without changes is warned of those that the latest commit has declassified without a waiver.
   func declassifications(
-    in keySpace: KeySpace, of tree: SourceTree, after known: Last, _ cache: CompileCache
+    in keySpace: KeySpace, of tree: SourceTree, after published: Published, _ cache: CompileCache
   ) -> [Diagnostic] {
-    guard !allowsPlaintext, !isFirst else { return [] }
-    var previous: Last = known
-    if case .nothing = known {
-      previous = last(before: tree, looksBack: true, cache, by: JsonnetDeadline())
-    }
-    guard case .known(let published) = previous else { return [] }
     let diff: KeySpaceDiff = KeySpaceDiff(from: published.keySpace, to: keySpace)
-    guard diff.changes.isEmpty, warnsOfLatestCommit, hasChangedSecretFile(in: tree),
+    guard diff.changes.isEmpty, authors == nil, let latest = try? facts(1),
+      !Declassification.isAllowed(by: latest.trailers), hasChangedSecretFile(in: tree),
       case .known(let earlier) = last(
         before: tree, from: 2, looksBack: true, cache, by: JsonnetDeadline())
     else {

@@ -13,13 +13,12 @@ package struct StandingWarnings {
   package static func warnings(in tree: SourceTree, after old: SourceTree?, cache: CompileCache)
     -> [Diagnostic]
   {
-    var history = CommitHistory(by: nil, allowsPrune: true) { $0 == 1 ? old : nil }
-    history.mayAddMistakes = true
-    let compilation: Compilation = compile(tree, after: history, cache: cache)
+    let history = CommitHistory(by: nil, waivers: [.prune]) { $0 == 1 ? old : nil }
+    let compilation = Admission(of: tree, after: history, excusedBy: .replay, cache: cache).verdict
     let keys: KeySpace? = compilation.keySpace ?? compileValues(tree, cache: cache).keySpace
     var review = SourceReview(cache: cache)
     return review.diagnostics(of: compilation, in: tree, keys: keys).filter {
-      $0.severity == .warning && ![.pruneLimit, .pruneEmpty].contains($0.code)
+      $0.severity == .warning
     }
   }
 

@@ -7,12 +7,13 @@ extension BacklogReader {
     among waiting: ArraySlice<CommitID>, on files: LiveFiles, _ baseline: Baseline,
     _ history: LiveHistory
   ) async throws -> [WaitingCommit] {
-    let judge: CommitJudge = CommitJudge(inputs: inputs, live: history)
+    var judge = CommitJudge(inputs: inputs, live: history)
     let latest: CommitID? = waiting.last { baseline.rejections[$0] == nil }
     var commits: [WaitingCommit] = []
     for (index, id) in zip(waiting.indices, waiting) {
       let (facts, claim) = try await claim(of: id, after: files.commit)
       var commit = WaitingCommit(facts: facts)
+      judge.excuse = baseline.excuse(ofCommitAt: commits.count)
       if let claim, !files.reverts.contains(id), baseline.rejections[id] == nil,
         validator?.store.directoryMismatch == nil,
         let revert: IsolatedRevert = try await isolate(claim, on: files, by: judge)

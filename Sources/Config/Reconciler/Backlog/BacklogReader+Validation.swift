@@ -32,7 +32,7 @@ extension BacklogReader {
     commit.facts = facts
     backlog.holds.reach(id)
     try await holdMergedRejections(of: facts, in: &backlog)
-    chain.judge.presumesLive = index < baseline.presumedLiveCount
+    chain.judge.excuse = baseline.excuse(ofCommitAt: index)
     chain.judge.hasRecordedVerdict =
       backlog.rollout.record?.commits.contains { ($0.group ?? [$0.commit]).contains(id) } == true
     if let rejection: RejectionRecord = baseline.rejections[id] {

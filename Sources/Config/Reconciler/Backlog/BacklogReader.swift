@@ -174,7 +174,6 @@ final class BacklogReader {
     var chain = Chain(
       base: baseline.files?.commit, state: PublishedState(.empty, Settings()),
       judge: CommitJudge(inputs: inputs, live: history))
-    chain.judge.isFirstSync = baseline.isFirstSync
     guard let files: LiveFiles = baseline.files else { return chain }
     let store: SourceStore? = validator?.store
     let live: PublishedState? = store?.directoryMismatch == nil ? try await state(of: files) : nil

@@ -16,16 +16,21 @@ struct Baseline {
   var freeze: Freeze?
   /// True if the next commit can't be validated or written right now. Only a rollback can pass it.
   var hasOutage: Bool = false
-  /// See `CommitJudge.isFirstSync`.
+  /// True during a first sync, which may replay old commits.
   var isFirstSync: Bool = false
   /// The number of waiting commits that each get their own revision, whatever follows them.
   var replayCount: Int = 0
   /// The number of waiting commits that the next revision must include.
   var catchUpCount: Int = 0
-  /// The number of waiting commits that may have been live before. See `CommitJudge.presumesLive`.
+  /// The number of waiting commits that may have been live before.
   var presumedLiveCount: Int = 0
   /// The files that must be written before any waiting commit.
   var restoring: CatchUp?
   /// True if consumers wait for the end of a restore, and the reconciler has the branch's latest commit.
   var mayEndRestore: Bool = false
+
+  /// Returns the excuse that a waiting commit has by its place on the branch.
+  func excuse(ofCommitAt index: Int) -> Excuse? {
+    isFirstSync ? .firstSync : index < presumedLiveCount ? .replay : nil
+  }
 }

@@ -26,11 +26,8 @@ struct CommitJudge {
 
   let inputs: RunInputs
   var live: LiveHistory
-  /// True during a first sync that replays old commits. A secret that one of them has declassified is long
-  /// since public, and refusing that commit would refuse all later ones.
-  var isFirstSync: Bool = false
-  /// True if the commit may have been live before, so that no `Mistake` refuses it.
-  var presumesLive: Bool = false
+  /// The excuse of a commit that may have been live before: `firstSync` or `replay`.
+  var excuse: Excuse?
   /// True if a rollout has started with the commit, so that its reviews are not checked again.
   var hasRecordedVerdict: Bool = false
 
@@ -55,77 +52,28 @@ struct CommitJudge {
 
     let carried: [CarriedCommit] = try await pending.carried(signatures: checked?.verdicts)
     let tree = try await source.tree(of: facts.commit)
+    var judge = self
     // Before the first sync there are no records, and the latest commit may well be a rollback.
-    let live: LiveHistory = head == nil ? LiveHistory(assumingAncestorsOf: base) : live
+    if head == nil { judge.live = LiveHistory(assumingAncestorsOf: base) }
     var revert: RevertClaim?
     if let head, head == base { revert = try await RevertClaim(facts, after: head, of: source) }
     let earlier = try await trees(before: facts, from: base, head: head, rolledBack: rolledBack)
-    var history = CommitHistory(
-      of: facts, signedBy: checked?.signer, isFirst: head == nil,
-      afterPublished: head != nil && head == base, carrying: carried, earlier)
-    history.mayLoseLayers = isFirstSync
-    history.mayAddMistakes = presumesLive
-    history.claimsRevert = revert != nil
-    var verdict = try Verdict(
-      of: try await compile(pending, after: history, signatures: checked) { history in
-        try await live.compile(tree, after: history, claimedBy: revert, in: files)
-      }, signatures: checked)
+    let history = CommitHistory(
+      of: facts, signedBy: checked?.signer,
+      baseline: head == nil ? .empty : head == base ? .parent : .latestValid, carrying: carried,
+      earlier)
+    var evidence = Evidence(about: pending, signatures: checked, claim: revert, by: judge)
+    var verdict = try await Verdict(
+      of: evidence.verdict(on: tree, after: history), signatures: checked)
     // A rollback may bring back a name that no longer resolves.
     var added: Set<Account> = revert == nil ? verdict.compilation.settings.accounts : []
     if !added.isEmpty { added.subtract(try earlier(1).flatMap(readSettings)?.accounts ?? []) }
     try await checkReviews(of: pending, adding: added, in: &verdict)
     verdict.revert = revert
-    verdict.presumesLive = presumesLive || isFirstSync
+    verdict.presumesLive = excuse != nil
     let request: MergedPullRequest? = try await pullRequest(of: facts.commit, within: facts.commit)
     verdict.trailers = { try await pending.trailers(given: request) }
     return verdict
-  }
-
-  /// Compiles the latest commit, and again with each costly fact about its merge that could lift an objection.
-  private func compile(
-    _ pending: PendingCommits, after start: CommitHistory, signatures checked: SignatureCheck?,
-    with compiler: (CommitHistory) async throws -> Compilation
-  ) async throws -> Compilation {
-    let facts: CommitFacts = pending.latest.facts
-    var history: CommitHistory = start
-    if checked?.signer == nil { history.authors = facts.addresses(given: nil) }
-    func compile() async throws -> Compilation {
-      var complete: CommitHistory = history
-      complete.add(approvers: inputs.options.presumedApprovers)
-      if isFirstSync { complete.allowsPlaintext = true }
-      return try await compiler(complete)
-    }
-    var compilation: Compilation = try await compile()
-    if let base: CommitID = pending.steps[0].base,
-      compilation.diagnostics.contains(where: { [.ownerDenied, .ownerReview].contains($0.code) }),
-      pending.steps.contains(where: { $0.facts.parents.count > 1 })
-    {
-      history.authorship = try await MergeAuthors(source: source, cache: cache).authorship(
-        of: pending, since: base, signatures: checked?.verdicts)
-      compilation = try await compile()
-    }
-    if !compilation.reviewNeeds.isEmpty, let rules = try history.tree(1).flatMap(readSettings),
-      try await isProposedOnCall(facts.commit, under: rules)
-    {
-      history.isProposedOnCall = true
-      compilation = try await compile()
-    }
-    // A merge has the trailers of its commits. Listing those can deepen a clone, so it comes last.
-    if facts.parents.count > 1 || !pending.refused.isEmpty,
-      compilation.diagnostics.contains(where: { $0.severity == .error && $0.code.waiver != nil }),
-      case let request = try await pullRequest(of: facts.commit, within: facts.commit),
-      case let all = try await pending.trailers(given: request), all != facts.trailers
-    {
-      history.consent(to: all)
-      compilation = try await compile()
-    }
-    return compilation
-  }
-
-  /// A squash names the opener's account as its author, but the pull request's status went by its commits.
-  func isProposedOnCall(_ commit: CommitID, under rules: Settings) async throws -> Bool {
-    let authors: [String] = try await pullRequest(of: commit, within: commit)?.authors ?? []
-    return !authors.isEmpty && authors.allSatisfy(rules.isOnCall)
   }
 
   /// Compiles files that have been live, so that no rule compares them with others.

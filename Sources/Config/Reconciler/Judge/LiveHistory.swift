@@ -1,4 +1,4 @@
-package import Compiler
+import Compiler
 package import RecordModel
 package import Records
 
@@ -19,6 +19,14 @@ package struct LiveHistory {
   /// The treatment of the time before a source's first record.
   enum Gap { case unknown, fromAncestry }
 
+  /// The one who vouches for the states that have no record.
+  enum Origin {
+    /// The reconciler presumes that its earlier commits were live.
+    case reconciler
+    /// A prediction has only Git.
+    case git
+  }
+
   private struct Point {
     let files: LiveFiles
     var state: SourceTimeline.State?
@@ -32,10 +40,12 @@ package struct LiveHistory {
   private var recent: [LiveFiles] = []
   let timeline: TimelineReader?
   private let latest: CommitID?
+  var origin: Origin = .git
 
   package init(_ timeline: TimelineReader) {
     self.timeline = timeline
     latest = nil
+    origin = .reconciler
   }
 
   /// Assumes that `commit` and its valid ancestors were live. That can be too generous, and the
@@ -53,40 +63,6 @@ package struct LiveHistory {
 
   /// Counts some files as the latest live ones.
   mutating func add(_ files: LiveFiles) { recent.insert(files, at: 0) }
-
-  /// Compiles a tree, with the exemptions for rollbacks that the settings and the history grant.
-  ///
-  /// - Complexity: the history is searched only if a rule objects that a rollback may pass.
-  package func compile(
-    _ tree: SourceTree, after start: CommitHistory, claimedBy revert: RevertClaim? = nil,
-    in files: FileHistory
-  ) async throws -> Compilation {
-    var history: CommitHistory = start
-    var compilation: Compilation = Compiler.compile(tree, after: history, cache: files.cache)
-    if !compilation.bindingRollback.isEmpty,
-      try await undoesEarlierChanges(compilation.bindingRollback, in: files)
-    {
-      history.restoresBindings = true
-      compilation = Compiler.compile(tree, after: history, cache: files.cache)
-    }
-    guard compilation.unknown == nil, let search: RollbackSearch = compilation.rollbackSearch else {
-      return compilation
-    }
-    var exempt: CommitHistory = history
-    if let found: Undoing = try await undoing(
-      from: search.liveTree, to: search.desired, claimedBy: revert, in: files)
-    {
-      exempt.isConfirmedRevert = revert != nil && !found.undoesRollback
-      exempt.mayLoseLayers = true
-    } else if try await completes(search, in: files) {
-      // Defaults were often live before their overrides, so the values alone don't show a rollback.
-      if revert != nil { exempt.mayLoseLayers = true }
-    } else {
-      return compilation
-    }
-    exempt.restoresLiveValues = true
-    return Compiler.compile(tree, after: exempt, cache: files.cache)
-  }
 
   /// Visits the last `RollbackSearch.depth` changes, latest first, until `visit` returns false.
   /// Commits that change no key don't count.
@@ -142,20 +118,12 @@ package struct LiveHistory {
 
   /// Returns false if the state before a change can't have been live, because the rules refuse it.
   func wasLive(before change: Change, in files: FileHistory) async throws -> Bool {
-    guard let commit: CommitID = change.assumedParent else { return true }
-    let facts: CommitFacts = try await files.source.facts(of: commit)
-    // A rollback may have been exempt.
-    if facts.claimsRevert { return true }
-    var earlier: SourceTree?
-    if let parent: CommitID = facts.parents.first {
-      earlier = try await files.tree(of: LiveFiles(parent))
-    }
-    var history = CommitHistory(of: facts) { [earlier] ago in ago == 1 ? earlier : nil }
-    history.authors = nil
-    history.mayAddMistakes = true
-    let result: Compilation = Compiler.compile(
-      try await files.source.tree(of: commit), after: history, cache: files.cache)
-    return result.keySpace != nil && !result.diagnostics.contains { $0.code == .composeRemoved }
+    guard let commit = change.assumedParent,
+      var admission = try await files.admission(ofPast: commit, excusedBy: .replay)
+    else { return true }
+    // The waiver may be in a commit that this one merges.
+    admission.waive([.prune])
+    return admission.verdict.keySpace != nil
   }
 
   private func point(age: Int, before later: Point?, gap: Gap, in source: any ConfigSource)
@@ -180,14 +148,14 @@ package struct LiveHistory {
   }
 
   /// Returns true if each change of a right undoes one of the last `RollbackSearch.depth` revisions.
-  private func undoesEarlierChanges(_ changes: [AccessDifference], in files: FileHistory)
+  func undoesEarlierChanges(_ changes: [AccessDifference], gap: Gap, in files: FileHistory)
     async throws -> Bool
   {
     var pending = Set(changes)
     var previous: Point?
     var later: SourceTree?
     for age in 0...RollbackSearch.depth where !pending.isEmpty {
-      previous = try await point(age: age, before: previous, gap: .unknown, in: files.source)
+      previous = try await point(age: age, before: previous, gap: gap, in: files.source)
       guard let previous, let tree: SourceTree = try await files.tree(of: previous.files) else {
         break
       }
@@ -203,21 +171,6 @@ package struct LiveHistory {
       later = tree
     }
     return pending.isEmpty
-  }
-
-  private func completes(_ start: RollbackSearch, in files: FileHistory) async throws -> Bool {
-    var search: RollbackSearch = start
-    try await forEachChange(in: files, gap: .unknown) { state in
-      state.mayChange(search.pending.contains)
-    } visit: { change in
-      var next: RollbackSearch = search
-      next.step(over: change.keys)
-      if next.pending != search.pending, try await wasLive(before: change, in: files) {
-        search = next
-      }
-      return !search.pending.isEmpty
-    }
-    return search.pending.isEmpty
   }
 }
 

@@ -67,7 +67,9 @@ struct CatchUpSearch {
   /// - Parameter isCurrent: false if another reconciler may have applied later commits.
   func forEmptyStore(remembering files: LiveFiles, isCurrent: Bool) async throws -> CatchUp {
     guard !isCurrent else { return CatchUp(files: files, isRemembered: true) }
-    let simulation = BacklogSimulation(inputs, after: files, validator: validator)
+    var history = LiveHistory(assuming: files)
+    history.origin = .reconciler
+    let simulation = BacklogSimulation(inputs, after: files, history: history, validator: validator)
     try await followCautiously(
       inputs.source.commits(after: files.commit, to: inputs.tip) ?? [], in: simulation)
     return CatchUp(

@@ -72,25 +72,16 @@ extension CommitJudge {
     let checked: SignatureCheck? = try await signatures(of: pending, after: base.commit)
     var facts: CommitFacts = claim.facts
     facts.trailers = claim.trailers
-    var history = CommitHistory(of: facts, signedBy: checked?.signer, afterPublished: true) {
+    let history = CommitHistory(of: facts, signedBy: checked?.signer, baseline: .parent) {
       $0 == 1 ? before : nil
     }
-    history.mayLoseLayers = true
-    if checked?.signer == nil { history.authors = facts.addresses(given: nil) }
-    if facts.parents.count > 1, readSettings(before)?.hasOwners == true {
-      history.authorship = try await MergeAuthors(source: source, cache: cache).authorship(
-        of: pending, since: claim.parent, signatures: checked?.verdicts)
-    }
-    history.add(approvers: inputs.options.presumedApprovers)
-    history.restoresLiveValues = true
-    history.restoresBindings = true
-    history.isConfirmedRevert = !undoing.undoesRollback
-    history.isProposedOnCall = try await isProposedOnCall(
-      facts.commit, under: readSettings(before) ?? Settings())
     func judge(_ change: LiveFiles.Rollback, giving tree: SourceTree) async throws -> IsolatedRevert
     {
-      var verdict = try Verdict(
-        of: compile(tree, after: history, cache: cache), signatures: checked)
+      var evidence = Evidence(
+        about: pending, signatures: checked, claim: claim, restoring: Restoration(undoing), by: self
+      )
+      var verdict = try await Verdict(
+        of: evidence.verdict(on: tree, after: history), signatures: checked)
       try await checkReviews(of: pending, adding: [], isAlone: true, in: &verdict)
       return IsolatedRevert(
         claim: claim, files: base.adding(change), tree: tree,

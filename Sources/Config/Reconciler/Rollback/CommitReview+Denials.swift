@@ -14,17 +14,21 @@ extension CommitReview {
       let before: SourceTree = try await FileHistory(of: source, cache: cache).tree(of: live)
     else { return ([], []) }
     let facts: CommitFacts = try await source.facts(of: commit)
-    var history = CommitHistory(of: facts, afterPublished: true) { $0 == 1 ? before : nil }
+    var history = CommitHistory(of: facts, baseline: .parent) { $0 == 1 ? before : nil }
     history.authors = facts.addresses(given: nil)
-    history.restoresLiveValues = true
-    history.restoresBindings = true
     var files: SourceTree = try await source.tree(of: commit)
     if compileValues(files, cache: cache).keySpace == nil {
       // An error that the rollback leaves on the branch only postpones the denial.
       files = before.applying(
         try await files.changes(since: source.tree(of: parent)).map { ($0.path, $0.new) })
     }
-    let result: Compilation = compile(files, after: history, cache: cache)
+    var admission = Admission(of: files, after: history, cache: cache)
+    // The caller has made the commit from earlier values, so that needs no search.
+    if admission.isByOnCall {
+      admission.grant(.onCall)
+      admission.grant(.restoredBindings)
+    }
+    let result = admission.verdict
     return (result.diagnostics.filter { $0.code == .ownerDenied }, result.reviewNeeds)
   }
 }
