@@ -10,10 +10,10 @@ struct AmbiguousTextTests {
 
   @Test(arguments: [
     ("debug: true", "debug: 'off'", ""), ("debug: true", "debug: !!str off", ""),
-    ("mode: auto", "mode: off", "warning text.boolean"), ("tag: latest", "tag: '1.10'", ""),
+    ("mode: auto", "mode: on", "warning text.boolean"), ("tag: latest", "tag: '1.10'", ""),
     ("tag: latest", "tag: 1.9", ""), ("ratio: 0.25", "ratio: 0.50", ""),
     ("image: {tag: a}", "image: nginx:1.25", ""), ("image: a", "image:\n  nginx:1.25", ""),
-    ("{db: {host: a}, b: 1}", "db: null", ""), ("args: [a]", "args: -v", ""),
+    ("{db: {host: a}, b: 1}", "db: null", ""), ("args: [a]", "args: '-v'", ""),
     ("a: 1", "on: push", ""),
     ("env: [{value: a}]", "env: [{value: 0.50}, {value: a}]", ""),
     ("tags: ['1.9']", "tags: ['1.9', 1.10]", "error number.lossy"),

@@ -10,7 +10,7 @@ struct SlipTests {
 
   @Test(arguments: [
     ("timeuot: 50", DiagnosticCode?.some(.keyMisspelled)), ("db: {Host: b}", .keyMisspelled),
-    ("db:\n  # host: b", .nullImplicit),
+    ("db:\n  # host: b", .valueType),
     ("db.host: b", .keyTwin), ("l:\n  -a\n  -b", .textFolded), ("l:\n  - a\n   - b", .textFolded),
     ("timeout2: 1", nil), ("zone-b: 1", nil), ("{timeout: 1, timeouts: 2}", nil), ("db: null", nil),
     ("db.port: 1", nil), ("xtimeout: 1", nil), ("ttimeout: 1", .keyMisspelled),

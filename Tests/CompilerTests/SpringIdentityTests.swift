@@ -40,7 +40,7 @@ struct SpringIdentityTests {
     ("my-list[0].a: 1\nmy-list[1].a: 1", "myList[0].b: 2", "my-list[0]/b=2"),
     ("l[0]: 1", "l: [2]", "l=[2]"),
     ("a.b.c.d: 1", "a.b: 2", "a/b=2 a/b.c.d=1"),
-    ("{a.b: 1, c: 1}", "{a: null, c: null}", "a/b=1 c="), ("c: 1", "c:", "c= null.implicit"),
+    ("{a.b: 1, c: 1}", "{a: null, c: null}", "a/b=1 c="), ("c: 1", "c:", "c= value.type"),
     ("a: {.b: 1}", "a..b: 2", "a..b=2"),
     ("max-size: 1", "{maxSize: 2, r: '${./maxSize}'}", "max-size=2 r=2"),
   ])

@@ -155,7 +155,7 @@ struct TypeTests {
       values(compiled(files, "layers: {p: [base]}\nnulls: keep")) == ["/p/a/both=", "/p/a/own="])
     #expect(
       warnings(compiled(files, "layers: {p: [base]}"))
-        == ["p/a.yaml:1 null.implicit warning"]
+        == ["p/a.yaml:1 value.type warning"]
         + (2...4).map { "p/a.yaml:\($0) null.dropped warning" })
   }
 

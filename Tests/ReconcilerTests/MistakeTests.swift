@@ -1,3 +1,4 @@
+import Compiler
 import RecordModel
 import Synchronization
 import Testing
@@ -44,20 +45,22 @@ struct MistakeTests {
 
   static let rows: [Row] = [
     Row(.textFolded, "admins:\n  - ada\n   - grace\n"),
-    Row(.textFolded, "admins:\n  -ada\n"),
+    Row(.valueType, "admins:\n  -ada\n"),
     Row(.textSpace, "size: \u{a0}5\n"),
     Row(.textColon, "db:\n  host:prod\n  port:5432\n"),
-    Row(.textColon, "db:\n  host:db.prod\n"),
-    Row(.textColon, good: ["prod/own.yaml": "db: {a: b}"], bad: ["prod/own.yaml": "db:\n  a:c"]),
+    Row(.valueType, "db:\n  host:db.prod\n"),
+    Row(.valueType, good: ["prod/own.yaml": "db: {a: b}"], bad: ["prod/own.yaml": "db:\n  a:c"]),
+    Row(.textConflict, "text: |\n  <<<<<<< HEAD\n  a\n  =======\n  b\n  >>>>>>> topic\n"),
     Row(
       .textConflict, settings: raw,
       bad: ["prod/a.conf": "<<<<<<< HEAD\na\n=======\nb\n>>>>>>> topic\n"]),
-    Row(.textBoolean, "debug: off\n"),
-    Row(.textBoolean, "other: &quiet off\ndebug: *quiet\n"),
-    Row(.textBoolean, good: ["prod/own.yaml": "tls: true"], bad: ["prod/own.yaml": "tls: No"]),
+    Row(.valueType, "debug: off\n"),
+    Row(.valueType, "other: &quiet off\ndebug: *quiet\n"),
+    Row(.valueType, good: ["prod/own.yaml": "tls: true"], bad: ["prod/own.yaml": "tls: No"]),
     Row(
-      .textBoolean, settings: "encode: document", good: ["prod/own.yaml": "a: [{tls: true}]"],
+      .valueType, settings: "encode: document", good: ["prod/own.yaml": "a: [{tls: true}]"],
       bad: ["prod/own.yaml": "a: [{tls: off}]"]),
+    Row(.textBoolean, "beta: off\n"),
     Row(.numberZero, "zip: 01234\n"),
     Row(.numberLossy, "phone: +4912345\n"),
     Row(.numberLossy, "tag: 1.10\n"),
@@ -69,8 +72,9 @@ struct MistakeTests {
         "prod/ids.jsonnet": "import '../ids.libsonnet'", "ids.libsonnet": "{id: 9007199254740993}",
       ]),
     Row(.fileEmpty, good: ["prod/own.json": #"{"a": 1}"#], bad: ["prod/own.json": ""]),
-    Row(.nullImplicit, "db:\n  # host: prod\n"),
-    Row(.nullImplicit, good: ["prod/own.yaml": "a: 1\nb: 2"], bad: ["prod/own.yaml": "a: 1\nb:"]),
+    Row(.fileEmpty, good: ["prod/own.yaml": "a: 1"], bad: ["prod/own.yaml": "# a: 1"]),
+    Row(.valueType, "db:\n  # host: prod\n"),
+    Row(.valueType, good: ["prod/own.yaml": "a: 1\nb: 2"], bad: ["prod/own.yaml": "a: 1\nb:"]),
     Row(.rootText, bad: ["prod/own.yaml": "port:8080"]),
     Row(
       .lineAmbiguous, settings: "files: [{match: '**/*.ini', syntax: ini}]",
@@ -177,7 +181,9 @@ struct MistakeTests {
   @Test(arguments: rows)
   func onlyItsOwnWaiverLetsItPass(row: Row) async throws {
     let source = try await Source(row)
-    let others: [String] = Waiver.allCases.filter { $0 != row.code.waiver }.map(\.tag)
+    let others: [String] = Waiver.allCases.filter {
+      $0 != row.code.waiver && (row.code, $0) != (.fileEmpty, .prune)
+    }.map(\.tag)
     #expect(try await source.push(source.bad, "Change " + others.joined()) == [row.code])
     if let waiver: Waiver = row.code.waiver {
       #expect(try await source.push(source.bad, "Confirm " + waiver.tag) == [])
@@ -239,6 +245,23 @@ struct MistakeTests {
     }
   }
 
+  @Test(arguments: [
+    ("Zip", "Revert", true), ("Zip", "Revert [allow-ambiguous]", false),
+    ("Zip [allow-ambiguous]", "Revert", false),
+  ])
+  func gitAloneCantShowThatAnUnwaivedMistakeWasLive(added: String, title: String, isRefused: Bool)
+    async throws
+  {
+    let source = try await Source(Row(.numberZero, "zip: 01234\n"))
+    source.commit(source.bad, added)
+    let fix = source.commit(source.good)
+    let revert = source.commit(source.bad, title)
+    let result = try await CommitReview(of: source.gate.source, as: .gitAlone(CompileCache()))
+      .judge(revert, after: fix)
+    let errors = result.diagnostics.filter { $0.severity == .error }
+    #expect(errors.map { $0.hint?.contains("[allow-ambiguous]") } == (isRefused ? [true] : []))
+  }
+
   @Test func aWaiverDoesNotCoverAnotherPersonsMistake() async throws {
     let source = try await Source(Row(.numberZero, "zip: 01234\n"))
     try await source.push(source.bad, by: "ann@b")
@@ -298,7 +321,7 @@ struct MistakeTests {
 extension MistakeTests.Row {
   /// True if only a comparison finds the mistake, so that the files alone have no warning.
   fileprivate var isOnlyAChange: Bool {
-    [.layerRemoved, .keyOrphaned, .schemaPublishes].contains(code)
-      || [.textBoolean, .textColon, .numberLossy, .nullImplicit].contains(code) && !good.isEmpty
+    [.layerRemoved, .keyOrphaned, .schemaPublishes, .textBoolean].contains(code)
+      || [.fileEmpty, .numberLossy, .valueType].contains(code) && !good.isEmpty
   }
 }

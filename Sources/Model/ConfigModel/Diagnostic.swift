@@ -65,7 +65,7 @@ public enum DiagnosticCode: String, Hashable, Sendable, CaseIterable {
   case keyTwin = "key.twin"
   case keyRespelled = "key.respelled"
   case keyDelegated = "key.delegated"
-  case nullImplicit = "null.implicit"
+  case valueType = "value.type"
   case pathMisspelled = "path.misspelled"
   case textFolded = "text.folded"
   case composeUnsupported = "compose.unsupported"

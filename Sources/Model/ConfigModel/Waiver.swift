@@ -25,7 +25,7 @@ extension DiagnosticCode {
   package var waiver: Waiver? {
     switch self {
     case .textFolded, .textSpace, .textColon, .textConflict, .textBoolean, .numberZero,
-      .numberLossy, .fileEmpty, .nullImplicit, .rootText, .lineAmbiguous, .composeUnsupported:
+      .numberLossy, .fileEmpty, .valueType, .rootText, .lineAmbiguous, .composeUnsupported:
       .ambiguous
     case .pruneLimit, .pruneEmpty, .layerRemoved, .keyOrphaned: .prune
     case .secretDeclassified, .secretUnsealed: .plaintext

@@ -1,10 +1,12 @@
-import ConfigModel
+package import ConfigModel
 
 /// The names that a schema declares at one place of a document, in any of its branches.
 package struct SchemaOutline {
   private let program: SchemaProgram
   private var objects: [PropertyRules] = []
   private var itemNodes: [Int] = []
+  private var types: TypeSet = []
+  private var texts: [String] = []
   /// The names under `properties` and `required`.
   package private(set) var names: [String] = []
 
@@ -21,6 +23,8 @@ package struct SchemaOutline {
         case .properties(let rules):
           objects.append(rules)
           names += rules.names
+        case .type(let named): types.formUnion(named)
+        case .values(let allowed): texts += allowed.texts
         case .required(let required): names += required
         case .items(let rules): itemNodes += rules.prefix + [rules.rest].compactMap(\.self)
         case .contains(let rule): itemNodes.append(rule.node)
@@ -32,6 +36,17 @@ package struct SchemaOutline {
         default: break
         }
       }
+    }
+  }
+
+  /// Returns true if `type` names the type of a scalar, or if `enum` or `const` lists the string.
+  package func declaresType(of value: ConfigValue) -> Bool {
+    switch value.content {
+    case .null: types.contains(.null)
+    case .boolean: types.contains(.boolean)
+    case .number: !types.isDisjoint(with: [.number, .integer])
+    case .string(let text): types.contains(.string) || texts.contains(text)
+    case .secret, .sequence, .map: false
     }
   }
 

@@ -4,7 +4,8 @@ extension RefusalRecord {
   private static let unquotingCodes: [String] = [
     "commit.", "config.", "file.symlink", "file.submodule", "history.", "limit.", "owner.",
     "prune.", "schema.missing-key", "schema.type", "schema.unknown-key", "secret.unopened",
-    "signature.", "rollout.", "secret.unsealed", "text.conflict", "file.empty", "json.empty",
+    "signature.", "rollout.", "secret.unsealed", "text.conflict", "value.type", "file.empty",
+    "json.empty",
   ]
 
   /// Removes everything that the findings quote from files. Their places and codes stay.

@@ -108,6 +108,7 @@ struct KeyEditor {
       report.printChanges()
       return try report.finish("Nothing to change: the files have these values.")
     }
+    try InvalidEdit.check(edit.refusal, of: edit, in: repository)
     // An edit checks its own mistakes, and must not fail for those of other uncommitted changes.
     let judged = try await JudgedTree(
       workingTreeOf: repository, edited: edit.tree, waivers: [.ambiguous, .plaintext], cache)

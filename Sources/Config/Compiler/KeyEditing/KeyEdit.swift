@@ -122,8 +122,23 @@ package struct KeyEdit: Sendable {
       ? [] : StandingWarnings(in: [original], cache: cache).added(among: all, in: tree)
   }
 
-  /// The mistakes that the edit adds, as warnings.
-  package var mistakes: [Diagnostic] {
+  /// The result, with an error for each value that the edit writes ambiguously. A working tree can't waive those.
+  package var refusal: Compilation {
+    var result = after
+    let ambiguous = mistakes.map { Objection(Rule(brokenBy: $0), $0) }.filter {
+      $0.rule == .ambiguousText
+    }
+    guard !ambiguous.isEmpty else { return result }
+    result.keySpace = nil
+    result.diagnostics = ambiguous.map(\.diagnostic).map {
+      var error = $0
+      error.severity = .error
+      return error
+    }
+    return result
+  }
+
+  private var mistakes: [Diagnostic] {
     AddedMistakes(from: (original, before), to: (tree, after), cache: cache)?.find().harmful ?? []
   }
 

@@ -263,7 +263,8 @@ struct KeyTarget {
     throws(Problem) -> ConfigValue
   {
     let string = ConfigValue(.string(text), at: SourceSpan(file: ""))
-    let parsed: ConfigValue? = ConfigValue(json: Array(text.utf8))
+    // To the parser, an empty file is a null.
+    let parsed = text.allSatisfy(\.isWhitespace) ? nil : ConfigValue(json: Array(text.utf8))
     switch (current?.content, parsed?.content) {
     case (.string, _), (.secret, _): return string
     case (.number, .number), (.boolean, .boolean), (.sequence, .sequence), (.map, .map):

@@ -53,9 +53,14 @@ struct AddedMistakes {
       }
     let values = GivenValues(from: old, to: new, changes: changes)
     let emptied = EmptiedFiles.mistakes(among: files, in: values, cache: cache)
-    let places = Set(written.map(\.span))
+    var replaced = ReplacedValues(among: files, in: values, cache: cache)
+    var places = Set(written.map(\.span))
+    let scalars = (replaced.mistakes() + addedWords(among: files, &documents)).filter {
+      places.insert($0.span).inserted
+    }
     let all: [Diagnostic] =
-      written + (replacedTypes() + emptiedValues()).filter { !places.contains($0.span) }
+      DeclaredTypes.removing(
+        from: written + scalars, in: new.tree, settings: new.settings, cache: cache)
       + emptied.filter { file in
         !written.contains { ($0.code, $0.span.file) == (file.code, file.span.file) }
       }
@@ -78,52 +83,18 @@ struct AddedMistakes {
     return (all.filter(isHarmful), all.filter { !isHarmful($0) })
   }
 
-  /// Returns the slips in values that replace live ones. The merge reports those in overrides.
-  private func replacedTypes() -> [Diagnostic] {
-    var explainer: Explainer?
-    var found: [Diagnostic] = []
-    for change in changes where change.mayHaveTypeSlip {
-      guard found.count < CompilerLimits.diagnosticsPerFile,
-        let value: ConfigValue = change.new?.structured, TypeSlips.isSuspect(value)
-      else { continue }
-      for field in KeySpace.fields(at: change.key, from: change.old?.structured, to: value) {
-        guard new.keySpace.value(at: field).map(TypeSlips.isSuspect) == true,
-          let replaced: ConfigValue = old.keySpace.value(at: field)
-        else { continue }
-        explainer =
-          explainer ?? Explainer(tree: new.tree, settings: new.settings, keySpace: new.keySpace)
-        // Only the definition shows the quotes.
-        guard let step: Explanation.Step = explainer?.definition(of: field),
-          let written = step.value
-        else { continue }
-        found += TypeSlips.find(in: written, namedAt: step.span, over: replaced)
-      }
-    }
-    return found.uniqueByPlace()
-  }
-
-  /// Returns the names that have lost their value, as by an unset variable of a template, and so delete a live key.
-  private func emptiedValues() -> [Diagnostic] {
-    let known = Set(old.diagnostics.filter { $0.code == .nullDropped })
-    guard new.diagnostics.contains(where: { $0.code == .nullDropped && !known.contains($0) }) else {
-      return []
-    }
-    let explainer = Explainer(tree: new.tree, settings: new.settings, keySpace: new.keySpace)
-    let fields: [ConfigPath] = changes.flatMap {
-      KeySpace.fields(at: $0.key, from: $0.old?.structured, to: $0.new?.structured)
-    }
-    return fields.lazy.filter { field in
-      new.keySpace.value(at: field) == nil && old.keySpace.value(at: field)?.content != .string("")
-    }
-    .prefix(CompilerLimits.mistakesPerFile).compactMap { field in
-      guard let step: Explanation.Step = explainer.definition(of: field),
-        step.value?.isImplicitNull == true
-      else { return nil }
-      return Diagnostic(
-        .nullImplicit, .warning, at: step.span, "this name has no value, which deletes its key",
-        hint: "write \"\" for an empty string, or remove the line to delete the key"
-      ).asMistake()
-    }.uniqueByPlace()
+  /// Returns the unquoted `no` and `off` that the change adds.
+  private func addedWords(among files: [SourceTree.Difference], _ documents: inout Documents)
+    -> [Diagnostic]
+  {
+    guard changes.contains(where: { $0.new?.structured.map(BooleanWords.mayHaveMistake) == true })
+    else { return [] }
+    // A cache keeps one version of each file, so the old tree would evict the new one's.
+    return BooleanWords.mistakes(in: files.compactMap(\.new), of: new, cache: cache).added(
+      in: new.tree,
+      since: BooleanWords.mistakes(in: files.compactMap(\.old), of: old, cache: CompileCache()),
+      in: old.tree
+    ) { isMove(from: $0, to: $1, &documents) }
   }
 
   private func lostOverrides(

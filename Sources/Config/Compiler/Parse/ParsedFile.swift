@@ -173,7 +173,9 @@ struct FileReader {
     var places: [[UInt8]: SourceSpan] = [:]
     for (index, value) in values.enumerated() {
       look(at: value, text)
-      result.diagnostics += UnsealedSecrets.warnings(in: value)
+      result.diagnostics +=
+        UnsealedSecrets.warnings(in: value)
+        + ConflictMarkers.warnings(in: value, parsedFrom: text.bytes)
       guard let (name, place) = name(of: value, index) else { continue }
       if let first = places.updateValue(place, forKey: Array(name.utf8)) {
         var finding = Diagnostic.duplicateKey(name, at: place, first: first)
@@ -217,7 +219,9 @@ struct FileReader {
     if published.isJsonnet {
       let found = jsonnet.value(of: file, named: published.name)
       result.diagnostics += found.diagnostics
-      result.diagnostics += found.value.map(UnsealedSecrets.warnings) ?? []
+      result.diagnostics +=
+        found.value.map { UnsealedSecrets.warnings(in: $0) + ConflictMarkers.warnings(in: $0) }
+        ?? []
       return found.value.map { withSecrets($0, .json) }
     }
     guard let format = published.reading.syntax ?? FileParser.format(of: published.name) else {
@@ -233,7 +237,9 @@ struct FileReader {
       warnOfText(value, text)
     }
     look(at: value, text)
-    result.diagnostics += UnsealedSecrets.warnings(in: value)
+    result.diagnostics +=
+      UnsealedSecrets.warnings(in: value)
+      + ConflictMarkers.warnings(in: value, parsedFrom: text.bytes)
     return withSecrets(value, format)
   }
 

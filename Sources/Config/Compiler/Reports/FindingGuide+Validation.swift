@@ -20,14 +20,14 @@ extension FindingGuide {
     Restore the layer. To inherit all values, leave `{}` in a YAML file. If the change is intended, add the trailer \
     `Configsync-Allow-Prune: true`.
     text.conflict
-    A raw file contains the markers of a merge conflict.
+    A raw file or a string contains an opening conflict marker, and later a closing one.
     Resolve the conflict.
     text.boolean
-    An unquoted `yes`, `no`, `on` or `off` is a string in YAML 1.2, which services take as true. If it replaces or \
-    overrides a Boolean, the commit is refused. Elsewhere it is a warning, unless a schema makes it a string.
+    An unquoted `yes`, `no`, `on` or `off` is a string in YAML 1.2, which services take as true. A new `no` or `off` refuses \
+    the commit, and the others are warnings. Neither applies if a schema makes the value a string.
     Write `true` or `false`, or quote the string.
     number.lossy
-    A number loses its plus sign, Jsonnet rounds a large integer, or a number such as `1.10` replaces or overrides a string.
+    A number loses its plus sign, Jsonnet rounds a large integer, or a number such as `1.10` replaces a string or `1.9`.
     Quote phone numbers, versions and IDs. For a number, write it as the hint shows.
     url.malformed
     A warning: a value looks like a URL, but its host or port is malformed.

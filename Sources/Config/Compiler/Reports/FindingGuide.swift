@@ -93,9 +93,12 @@ public struct FindingGuide: Sendable {
     key.delegated
     A file defines a key under a prefix that this source has delegated to another.
     Move the file to the other source, or ignore it under `files`.
-    null.implicit
-    A name without a value is a null, which deletes what the lower layers define, or else the live key.
-    Remove the line to inherit the values, or write `null` to delete them. An empty string is `""`.
+    value.type
+    A blank or unquoted scalar changes the type of the live or inherited value, as in `host:`, `channel: #alerts`, \
+    `flase` over `false`, or `1,000` over a number. These are allowed: an explicit `null`, a quoted string, any value \
+    over a null, text with a letter or a second dot over a number, a number or Boolean that keeps its spelling over a \
+    string, and a type that the key's schema names.
+    Correct the value. For a string, quote it; for a null, write `null`. To inherit a value, remove the line.
     path.misspelled
     A warning of `validate`: a file or a directory is no layer, but is named almost like one.
     Rename it, or list it under `layers` or `compose`.

@@ -2,7 +2,7 @@ import ConfigModel
 
 /// The schemas that apply to the keys of a tree, after layers are merged.
 struct DocumentSchemas {
-  private var byDocument: [ConfigPath: [NamedSchema]] = [:]
+  private(set) var byDocument: [ConfigPath: [NamedSchema]] = [:]
 
   init(_ documents: [Document]) {
     for document in documents {

@@ -1,48 +1,45 @@
 import ConfigModel
-import JSONSchema
 import Jsonnet
 
 /// Warnings about an unquoted `yes`, `no`, `on` or `off`, which is a string in YAML 1.2.
 enum BooleanWords {
-  static func warnings(in value: ConfigValue) -> [Diagnostic] {
+  /// - Parameter meanings: those in YAML 1.1 of the words to report.
+  static func warnings(in value: ConfigValue, meaning meanings: Set<Bool> = [false, true])
+    -> [Diagnostic]
+  {
     switch value.content {
-    case .string(let text) where YAMLDialect.boolean(for: text) != nil && value.isUnquotedYAML:
-      [warning(about: text, at: value.span, "'\(text)' is a string, not a Boolean")]
-    case .sequence(let items): items.flatMap(warnings)
-    case .map(let members): members.flatMap { warnings(in: $0.value) }
-    case .null, .boolean, .number, .string, .secret: []
+    case .string(let text):
+      guard let meaning = YAMLDialect.boolean(for: text), meanings.contains(meaning),
+        value.isUnquotedYAML
+      else { return [] }
+      return [
+        Diagnostic(
+          .textBoolean, .warning, at: value.span, "'\(text)' is a string, not a Boolean",
+          hint: "write \(meaning) for a Boolean, or \"\(text)\" for a string")
+      ]
+    case .sequence(let items): return items.flatMap { warnings(in: $0, meaning: meanings) }
+    case .map(let members): return members.flatMap { warnings(in: $0.value, meaning: meanings) }
+    case .null, .boolean, .number, .secret: return []
     }
   }
 
-  static func warning(about word: String, at span: SourceSpan, _ message: String) -> Diagnostic {
-    Diagnostic(
-      .textBoolean, .warning, at: span, message,
-      hint:
-        "write \(YAMLDialect.boolean(for: word) == true) for a Boolean, or \"\(word)\" for a string"
-    )
+  /// Returns a mistake for each `no` or `off` in some files, since services take those as true.
+  static func mistakes(
+    in files: [SourceTree.File], of side: AddedMistakes.Side, cache: CompileCache
+  ) -> [Diagnostic] {
+    let compiler = UnitCompiler(side.tree, side.settings, cache, by: JsonnetDeadline())
+    return files.flatMap(compiler.writtenValues).flatMap { warnings(in: $0, meaning: [false]) }
+      .uniqueByPlace()
+      .map { $0.asMistake() }
   }
 
-  /// Returns the places of the words for which a schema would not accept a Boolean.
-  ///
-  /// - Complexity: that of a whole compilation with this cache.
-  static func declaredStrings(in tree: SourceTree, cache: CompileCache) -> Set<SourceSpan> {
-    var compiler = TreeCompiler(tree: tree, cache: cache.unfiltered, deadline: JsonnetDeadline())
-    _ = compiler.compile()
-    var stage = SchemaStage(
-      SchemaShelf(tree, cache.unfiltered), cache.unfiltered, formats: .standard)
-    var places: Set<SourceSpan> = []
-    for var document in compiler.checkedDocuments {
-      guard let value: ConfigValue = document.value, !warnings(in: value).isEmpty else { continue }
-      document.content = .value(withBooleans(value))
-      places.formUnion(stage.check(document).diagnostics.map(\.span))
+  /// Returns true if a published value has such a word, with or without quotes.
+  static func mayHaveMistake(_ value: ConfigValue) -> Bool {
+    switch value.content {
+    case .string(let text): YAMLDialect.boolean(for: text) == false
+    case .sequence(let items): items.contains(where: mayHaveMistake)
+    case .map(let members): members.contains { mayHaveMistake($0.value) }
+    case .null, .boolean, .number, .secret: false
     }
-    return places
-  }
-
-  private static func withBooleans(_ value: ConfigValue) -> ConfigValue {
-    guard case .string(let text) = value.content else {
-      return value.mappingChildren { withBooleans($1) }
-    }
-    return YAMLDialect.boolean(for: text).map { ConfigValue(.boolean($0), at: value.span) } ?? value
   }
 }

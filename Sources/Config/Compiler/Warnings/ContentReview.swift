@@ -45,11 +45,7 @@ struct ContentReview {
   var warnings: [Diagnostic] {
     func all(in table: Table) -> [Diagnostic] { table.sorted { $0.key < $1.key }.flatMap(\.value) }
     var reported: Set<SourceSpan> = []
-    let own: [Diagnostic] = all(in: own).uniqueFindings()
-    let strings: Set<SourceSpan> =
-      own.contains { $0.code == .textBoolean }
-      ? BooleanWords.declaredStrings(in: tree, cache: cache) : []
-    return own.filter { $0.code != .textBoolean || !strings.contains($0.span) }
+    return all(in: own).uniqueFindings()
       + (all(in: overrides) + all(in: related)).filter { reported.insert($0.span).inserted }
   }
 

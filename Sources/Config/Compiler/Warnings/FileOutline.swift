@@ -29,7 +29,7 @@ struct FileOutline: Sendable {
       }
     warnings =
       Array(values.flatMap(MalformedURLs.warnings).prefix(CompilerLimits.lineWarnings))
-      + values.flatMap(BooleanWords.warnings).prefix(CompilerLimits.lineWarnings)
+      + values.flatMap { BooleanWords.warnings(in: $0) }.prefix(CompilerLimits.lineWarnings)
     let isSpring: Bool = file.reading.convention == .spring
     hasRelaxedNames = isSpring
     let whole: [ConfigValue] = isSpring ? values.map(Self.asProperties) : values

@@ -7,35 +7,30 @@ enum OverrideSlips {
     guard high.isMap, low.isMap else { return [] }
     var inherited = MemberTable(low.members)
     var found: [Diagnostic] = []
-    for member in high.members
-    where member.value.isMap || member.value.isNull || TypeSlips.isSuspect(member.value) {
-      guard
-        let lower: ConfigValue.Member = inherited.position(of: member.key).map({ inherited[$0] })
-      else { continue }
+    for member in high.members {
+      guard let lower = inherited.position(of: member.key).map({ inherited[$0] }) else { continue }
       if member.value.isMap {
         found += find(in: member.value, over: lower.value, depth: depth - 1)
-      } else if !member.value.isNull {
-        found += TypeSlips.find(in: member.value, namedAt: member.keySpan, over: lower.value)
       } else if depth > 0 {
-        found += implicitNull(member, over: lower).map { [$0] } ?? []
+        found += find(
+          in: member.value, namedAt: member.keySpan, over: lower.value, namedAt: lower.keySpan)
       }
     }
     return Array(found.prefix(CompilerLimits.mistakesPerFile))
   }
 
-  /// Returns a warning if a name without a value takes an inherited value away.
-  static func implicitNull(_ member: ConfigValue.Member, over lower: ConfigValue.Member)
-    -> Diagnostic?
+  /// Returns the mistakes in a value that replaces an inherited one as a whole.
+  static func find(
+    in high: ConfigValue, namedAt keySpan: SourceSpan, over low: ConfigValue,
+    namedAt lowSpan: SourceSpan
+  )
+    -> [Diagnostic]
   {
-    guard member.value.isImplicitNull, !lower.value.isNothing,
-      ![.map([]), .sequence([]), .string("")].contains(lower.value.content)
-    else { return nil }
-    return Diagnostic(
-      .nullImplicit, .warning, at: member.keySpan,
-      "'\(member.key)' has no value, which deletes the inherited one",
-      hint: "remove the line to inherit, or write 'null' if this is intended",
-      related: [.init(lower.keySpan, "inherited from here")]
-    ).asMistake()
+    Replacement.all(in: high, namedAt: keySpan, over: low).compactMap { replacement in
+      var mistake = replacement.mistake()
+      mistake?.related = [.init(lowSpan, "inherited from here")]
+      return mistake
+    }
   }
 
   /// Returns a warning for each name such as `server.port` beside `server: {port: 80}`.

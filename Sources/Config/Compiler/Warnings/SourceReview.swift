@@ -49,8 +49,12 @@ package struct SourceReview {
     // The compilation has reported those that are mistakes.
     let mistakes: [SourceSpan: [Diagnostic]] = Dictionary(
       grouping: diagnostics.filter { $0.mistake != nil }, by: \.span)
-    found.removeAll { mistakes[$0.span]?.map(\.code).contains($0.code) == true }
-    return (diagnostics + found).withoutQuotedSecrets.sortedByPlace()
+    found.removeAll { warning in
+      mistakes[warning.span]?.contains { $0.code == warning.code || $0.code == .valueType } == true
+    }
+    return DeclaredTypes.removing(
+      from: diagnostics + found, in: tree, settings: readSettings(tree) ?? settings, cache: cache
+    ).withoutQuotedSecrets.sortedByPlace()
   }
 
   private mutating func pathWarnings(in tree: SourceTree, settings: Settings) -> [Diagnostic] {

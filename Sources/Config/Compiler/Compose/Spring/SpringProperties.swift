@@ -87,15 +87,9 @@ struct SpringProperties {
 
   private mutating func lay(_ high: PropertyNode, over low: inout PropertyNode) {
     if let value: ConfigValue = high.value {
-      if let inherited: ConfigValue = low.value, TypeSlips.isSuspect(value) {
-        slips += TypeSlips.find(in: value, namedAt: high.keySpan, over: inherited)
-      }
-      if value.isNull, let inherited: ConfigValue = low.value,
-        let warning: Diagnostic = OverrideSlips.implicitNull(
-          .init(key: high.name, keySpan: high.keySpan, value: value),
-          over: .init(key: low.name, keySpan: low.keySpan, value: inherited))
-      {
-        slips.append(warning)
+      if let inherited: ConfigValue = low.value {
+        slips += OverrideSlips.find(
+          in: value, namedAt: high.keySpan, over: inherited, namedAt: low.keySpan)
       }
       low.value = high.value
       low.keySpan = high.keySpan
