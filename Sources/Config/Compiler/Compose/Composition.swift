@@ -24,6 +24,8 @@ struct Composition: Sendable {
   var rows: [Row]
   /// Nil if the files merge as directory layers do.
   var convention: Convention?
+  /// True if the entry declares that Hiera's `%{…}` is published as it is written.
+  var keepsInterpolation: Bool = false
   /// The layer that gets new secrets, and never a plain value; nil if none is declared.
   var secrets: PathTemplate?
   var span: SourceSpan

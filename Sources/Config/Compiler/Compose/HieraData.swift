@@ -14,18 +14,21 @@ enum HieraData {
   }
 
   /// Returns a warning for each feature of Hiera that a file uses, and that is not applied.
-  static func unsupportedFeatures(in file: ConfigValue) -> [Diagnostic] {
+  static func unsupportedFeatures(in file: ConfigValue, readAs reading: FileReading) -> [Diagnostic]
+  {
     var found: [Diagnostic] = file.members.filter { $0.key == options }.map { member in
       Diagnostic(
         .composeUnsupported, .warning, at: member.keySpan,
         "Hiera's lookup_options are not applied: each name gets the first value found",
         hint: "write the whole value in the highest layer that sets it")
     }
+    guard !reading.keepsInterpolation else { return found }
     found += interpolations(in: file).prefix(CompilerLimits.mistakesPerFile).map { place, text in
       Diagnostic(
         .composeUnsupported, .warning, at: place,
         "Hiera's interpolation is not applied: '%{...}' is published as written",
-        hint: "write the value, or a reference such as ${./name}"
+        hint:
+          "write the value, or a reference such as ${./name}; to keep all such text, set 'interpolation: literal' in the entry of compose"
       ).asMistake(text.split(separator: "%").dropFirst().map { $0.prefix { $0 != "}" } }.joined())
     }
     return found

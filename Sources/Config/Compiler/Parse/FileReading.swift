@@ -27,6 +27,8 @@ struct FileReading: Hashable, Sendable {
   var lists = Lists.whole
   var lines: LineReading = LineReading()
   var convention: Composition.Convention?
+  /// See `Composition.keepsInterpolation`.
+  var keepsInterpolation: Bool = false
   /// True if a raw file loses the whitespace around its text.
   var trims: Bool = false
   /// Nil if only a raw file keeps its extension.

@@ -283,7 +283,10 @@ struct FileReader {
     }
     if encrypted == nil, let (values, text) = parsed {
       switch (published.reading.convention, format) {
-      case (.hiera, _): result.diagnostics += values.flatMap(HieraData.unsupportedFeatures)
+      case (.hiera, _):
+        result.diagnostics += values.flatMap {
+          HieraData.unsupportedFeatures(in: $0, readAs: published.reading)
+        }
       case (.spring, .properties): result.diagnostics += SpringProfiles.separators(in: text)
       default: break
       }

@@ -107,8 +107,8 @@ public struct FindingGuide: Sendable {
     Give each item the same indentation and a space after its dash, or quote the string.
     compose.unsupported
     A file uses a feature of Spring or Hiera that `compose` doesn't apply, so that tool may \
-    compute other values. The commit is refused for an interpolation, which would be published literally. \
-    Otherwise it is a warning.
+    compute other values. The commit is refused for an interpolation, which would be published literally, \
+    unless the entry has `interpolation: literal`. Otherwise it is a warning.
     Write the values out, or use a reference.
     compose.unmapped
     A warning of `validate`: a file looks like a layer, but no document uses it as one.

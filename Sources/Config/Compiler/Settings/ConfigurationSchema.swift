@@ -139,6 +139,10 @@ public enum ConfigurationSchema {
                 "description": "The entry of 'files' that gets new secrets, and never a plain value.",
                 "type": "string", "minLength": 1
               },
+              "interpolation": {
+                "description": "With merge: hiera, declares that %{...} is published as it is written.",
+                "enum": ["literal"]
+              },
               "merge": {
                 "description": "The tool whose rules for reading and merging apply.",
                 "enum": ["helm", "spring", "hiera"]

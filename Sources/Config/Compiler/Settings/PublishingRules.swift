@@ -52,6 +52,7 @@ struct PublishingRules {
         rule = Glob.everything.map { Settings.FileRule(match: $0, place: composition.span) }
       }
       rule?.reading.follow(composition.convention, for: name)
+      rule?.reading.keepsInterpolation = composition.keepsInterpolation
     }
     return rule
   }

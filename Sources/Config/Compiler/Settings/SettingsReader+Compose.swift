@@ -11,7 +11,7 @@ extension SettingsReader {
   }
 
   private mutating func readComposition(_ entry: ConfigValue) {
-    let known: Set<String> = ["key", "files", "for", "merge", "secrets"]
+    let known: Set<String> = ["key", "files", "for", "merge", "secrets", "interpolation"]
     for member in entry.members where !known.contains(member.key) { unknown(member, among: known) }
     guard let key: ConfigValue = entry["key"], case .sequence(let files)? = entry["files"]?.content,
       (1...CompilerLimits.patterns).contains(files.count)
@@ -31,6 +31,12 @@ extension SettingsReader {
       composition.convention = merge.scalarText.flatMap(Composition.Convention.init)
       if composition.convention == nil {
         invalid(merge.span, "merge must be helm, spring or hiera")
+      }
+    }
+    if let interpolation = entry["interpolation"] {
+      composition.keepsInterpolation = true
+      if interpolation.content != .string("literal") || composition.convention != .hiera {
+        invalid(interpolation.span, "interpolation must be 'literal', and needs 'merge: hiera'")
       }
     }
     if let secrets: ConfigValue = entry["secrets"] {

@@ -65,6 +65,7 @@ package struct Adoption: Sendable {
     for entry in entries {
       lines.append("  - key: \(Quoting.yamlWord(entry.key))")
       if let merge: String = entry.merge { lines.append("    merge: \(merge)") }
+      if entry.merge == "hiera" { lines.append("    interpolation: literal") }
       lines +=
         list(entry.files).count < 100
         ? ["    files: \(list(entry.files))"]

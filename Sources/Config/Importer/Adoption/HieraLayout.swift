@@ -71,7 +71,8 @@ enum HieraLayout {
       }
     }
     adoption.notes.append(
-      "interpolation and lookup_options are not applied; 'configsync validate' lists their uses")
+      "'%{...}' is published as it is written, which 'interpolation: literal' declares, and lookup_options are not applied. To list each use of '%{...}', remove that line, and run 'configsync validate'"
+    )
     if let node, !others.isEmpty {
       let row: String = ([node] + others).map { "\($0): NAME" }.joined(separator: ", ")
       adoption.notes.append(
