@@ -36,6 +36,10 @@ struct ExcuseTableTests {
     policyOnChange   -     -     -     -     -     x       x    x    -     -
     policyOnValue    -     -     -     -     -     -       -    -    -     -
     keyOwner         -     -     -     -     -     -       -    x    -     -
+    emptyFile        -     x     x     -     -     -       x    -    x     x
+    schemaOwner      -     -     -     -     -     -       x    -    x     x
+    policyOwner      -     -     -     -     -     -       x    -    x     x
+    settingOwner     -     -     -     -     -     -       -    -    x     x
     ownersEntry      -     -     -     -     -     -       -    -    -     -
     """
 
@@ -67,6 +71,7 @@ struct ExcuseTableTests {
 
   private static let header: String = "apiVersion: configsync/v1\nlayers: {prod: [base]}\n"
   private static let owners: String = "onCall: [ola@b]\nowners: {/: [a@b]}\n"
+  private static let teams: String = "owners: {/: [a@b], /prod/app/: [a@b, eve@b, ola@b]}\n"
   private static let policies: String = "policies: [.rules/*.jsonnet]\n"
   private static let app: String = "prod/app.yaml"
 
@@ -105,6 +110,19 @@ struct ExcuseTableTests {
       "policyOnValue", .policyViolation, settings: policies, with: policy(refusing: "false"),
       from: [app: "n: 1"], to: [app: "n: 8"], keeping: policy(refusing: "config.prod.app.n > 5")),
     Change("keyOwner", .ownerDenied, settings: owners, from: [app: "n: 1"], to: [app: "n: 2"]),
+    Change("emptyFile", .fileEmpty, from: [app: "n: 1"], to: [app: ""]),
+    Change(
+      "schemaOwner", .ownerDenied,
+      settings: teams + "files: [{match: '*/*.yaml', schema: .s.json}]",
+      from: [app: "n: 1", ".s.json": #"{"type": "object"}"#], to: [app: "n: 2", ".s.json": "{}"]),
+    Change(
+      "policyOwner", .ownerDenied, settings: teams + policies,
+      from: policy(refusing: "config.prod.app.n > 1").merging([app: "n: 1"]) { $1 },
+      to: policy(refusing: "false").merging([app: "n: 2"]) { $1 }),
+    Change(
+      "settingOwner", .ownerDenied, settings: teams,
+      from: [app: "n: 1", "configsync.yaml": header + teams + "prune: {maxDeletes: 9}"],
+      to: [app: "n: 2"]),
     Change(
       "ownersEntry", .ownerDenied, settings: owners,
       from: [

@@ -3,8 +3,7 @@ import Foundation
 
 /// A file with one key on each line. `#` begins a comment.
 package enum KeyFile {
-  /// The file at the top of a repository that has its public keys, unless `sealTo` names another.
-  package static let publicName = ".configsync.pub"
+  package static let publicName: String = SealedValue.defaultKeyFile
 
   /// - Parameter name: the file's name in messages.
   /// - Throws: `SecretFailure` if there is no key, too many, or a line that is no public key.

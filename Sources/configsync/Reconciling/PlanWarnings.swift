@@ -26,6 +26,10 @@ struct PlanWarnings {
     if let head: CommitID = plan.head, try await source.holds(head) {
       live = try await source.tree(of: head)
     }
+    if verdict == nil, let live, let rules = RuleChanges.summary(from: live, to: tree, cache: cache)
+    {
+      surprises.append("this " + rules)
+    }
     var all: [Diagnostic] = StandingWarnings.warnings(in: tree, after: live, cache: cache)
     if let base: CommitID = merge?.base ?? plan.head {
       all += try await source.changeWarnings(

@@ -21,7 +21,7 @@ package struct MergeVerdict: Sendable {
   package private(set) var presumedApprovers: [CommitID: [String]] = [:]
   /// The files that are live just before the merge; nil if there are none.
   package private(set) var before: LiveFiles?
-  /// The effects that the pull request's diff doesn't show, each as the end of a sentence that starts with "it".
+  /// The effects that the changed keys don't show, each as the end of a sentence that starts with "it".
   package private(set) var surprises: [String] = []
   /// The assumptions that only the reconciler can check, each as the end of a sentence that starts with "if".
   package private(set) var assumptions: [String] = []
@@ -75,6 +75,11 @@ package struct MergeVerdict: Sendable {
       return
     }
     guard compilation.keySpace != nil else { return }
+    if let old = try await history.tree(of: prediction.before),
+      let new = try await history.tree(of: prediction.after)
+    {
+      surprises += [RuleChanges.summary(from: old, to: new, cache: cache)].compactMap(\.self)
+    }
     try await noteEffects(of: changes, in: prediction, by: review)
     if review.facts != nil { freeze = try await review.freeze(holding: tip, on: live) }
     // Only a merge commit makes an owner responsible, whatever else the other methods would lose.

@@ -51,8 +51,9 @@ package struct Admission {
   }
 
   /// The search for the changed keys' values among earlier ones; nil if no key changes.
-  package var search: RollbackSearch? {
-    let only = check.compilation.settings.only
+  package var search: RollbackSearch? { search(in: check.compilation.settings.only) }
+
+  package func search(in only: KeyFilter) -> RollbackSearch? {
     guard let live = check.live, let keys = check.compilation.keySpace else { return nil }
     return RollbackSearch(
       from: live.restricted(to: only, cache: check.cache),
@@ -118,6 +119,13 @@ package struct Admission {
     }
     grant(.rollback)
     objections += kept
+  }
+
+  /// Grants `restoredRules` for the objections that are only about some parts.
+  package mutating func grant(restoring parts: Set<RulePart>) {
+    objections.removeAll {
+      $0.rule.excuses.contains(.restoredRules) && parts.isSuperset(of: $0.parts)
+    }
   }
 
   /// Checks owners with the authors of the merged commits.

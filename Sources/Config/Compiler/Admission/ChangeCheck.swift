@@ -42,7 +42,8 @@ struct ChangeCheck {
     compilation.settings.only = shared.only
     if let keys = compilation.keySpace {
       let last = checkSettings(
-        for: keys, policies: PolicyStage(tree, settings, cache: cache, by: deadline, after: early))
+        for: keys, skipping: skipped,
+        policies: PolicyStage(tree, settings, cache: cache, by: deadline, after: early))
       findLive(given: last)
       if !skipped.contains(.declassification) { checkSecrets(in: keys) }
       checkMistakes(in: keys, skipping: skipped)
@@ -54,7 +55,9 @@ struct ChangeCheck {
   }
 
   /// Applies the rules that the settings declare, and returns the commit that it has compared with.
-  private mutating func checkSettings(for keys: KeySpace, policies: PolicyStage)
+  private mutating func checkSettings(
+    for keys: KeySpace, skipping skipped: Set<Rule>, policies: PolicyStage
+  )
     -> CommitHistory.Last
   {
     let only = settings.only
@@ -94,8 +97,12 @@ struct ChangeCheck {
         CommitSize.findings(
           own, of: tree, after: last.restricted(to: only, cache: cache), history, cache))
     }
-    owners = history.author.map {
-      OwnerStage(settings, tree, keys: keys, by: $0, after: live, cache: cache)
+    guard let author = history.author else { return last }
+    owners = OwnerStage(settings, tree, keys: keys, by: author, after: live, cache: cache)
+    if let live, live.settings.hasOwners, !skipped.isSuperset(of: [.restorableRule, .otherRule]) {
+      let changes = RuleChanges(
+        from: (live.tree, live.settings), to: (tree, compilation.settings), cache: cache)
+      owners?.ruleChanges = changes
     }
     return last
   }

@@ -22,6 +22,8 @@ package enum Excuse: CaseIterable, Sendable {
   case onCall
   /// Someone on call undoes recent changes of services' bindings.
   case restoredBindings
+  /// A rollback returns the rule to what it was with the restored values.
+  case restoredRules
   /// The waivers come last, because listing the commits of a merge can deepen a shallow clone.
   case allowAmbiguous
   case allowPrune

@@ -7,14 +7,17 @@ package struct Objection: Sendable {
   package var diagnostic: Diagnostic
   /// Set if a pull request's review can meet the objection. Only the reconciler knows whether one has.
   var need: ReviewNeed?
+  /// The changed rules that it is about.
+  package var parts: [RulePart] = []
 
-  init(_ rule: Rule, _ diagnostic: Diagnostic) {
+  init(_ rule: Rule, _ diagnostic: Diagnostic, about parts: [RulePart] = []) {
+    self.parts = parts
     self.rule = rule
     self.diagnostic = diagnostic
   }
 
-  init(_ rule: Rule, needing need: ReviewNeed) {
-    self.init(rule, need.denial)
+  init(_ rule: Rule, needing need: ReviewNeed, about parts: [RulePart]) {
+    self.init(rule, need.denial, about: parts)
     self.need = need
   }
 

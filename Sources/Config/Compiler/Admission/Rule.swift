@@ -21,6 +21,10 @@ package enum Rule: CaseIterable, Sendable {
   case keyOwner
   /// A service's binding is changed without its owners.
   case serviceBinding
+  /// A schema, a policy or a setting that determines keys is changed without its owners.
+  case restorableRule
+  /// Any other setting, or a public key file, is changed without its owners.
+  case otherRule
   /// `owners`, `onCall`, `bots`, `delegate` or other permissions are changed without their owners.
   case ownership
 
@@ -38,6 +42,8 @@ package enum Rule: CaseIterable, Sendable {
     case .policy: [.earlierValues]
     case .keyOwner: [.mergedAuthors, .onCall]
     case .serviceBinding: [.mergedAuthors, .restoredBindings]
+    case .restorableRule: [.mergedAuthors, .restoredRules, .firstSync, .replay]
+    case .otherRule: [.mergedAuthors, .firstSync, .replay]
     case .ownership: [.mergedAuthors]
     }
   }

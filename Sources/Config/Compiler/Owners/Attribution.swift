@@ -88,7 +88,25 @@ final class Attribution {
     contributors(in: file, at: nil) { number, compiled in
       // Without any keys, the settings have errors.
       (compiled.keySpace ?? compiled.partialKeys) != nil && hasNewValue(number, compiled.settings)
+    }.map { $0.merging(authorship.byFile[file]) }
+  }
+
+  /// Returns everyone who has changed a part of the rules since it was last as it is live, oldest first.
+  func contributors(to part: RulePart) -> [Contributor] {
+    commits.indices.prefix { !part.isSame(in: commits[$0].tree, and: live) }.reversed()
+      .filter { !part.isSame(in: commits[$0].tree, and: tree(before: $0)) }
+      .map { commits[$0].contributor.merging(authorship.byFile[part.path]) }
+  }
+
+  /// Returns everyone who has added, deleted or renamed a file that is still so, or else the latest author.
+  func contributorsToFiles() -> [Contributor] {
+    let paths = commits[0].tree.changes(since: live).filter { $0.old == nil || $0.new == nil }.map(
+      \.path)
+    let found = paths.compactMap { path in
+      indices(touching: path).last.map { (index: $0, path: path) }
     }
+    guard !found.isEmpty else { return [commits[0].contributor.merging(authorship.all)] }
+    return found.map { commits[$0.index].contributor.merging(authorship.byFile[$0.path]) }
   }
 
   /// Returns the refused commits that have changed a key since it last had its live value, oldest first.
@@ -130,9 +148,7 @@ final class Attribution {
   private func contributors(
     in file: String, at line: Int?, hasNewValue: (Int, Compilation) -> Bool
   ) -> [Contributor] {
-    guard commits.count > 1 else {
-      return [commits[0].contributor.merging(authorship.byFile[file])]
-    }
+    guard commits.count > 1 else { return [commits[0].contributor] }
     // The value appeared in `earliest`, or in the commits before it that don't compile.
     var earliest: Int = 0
     var end: Int = 1
@@ -155,7 +171,7 @@ final class Attribution {
         || editors.isEmpty && edit(at: index).mayHaveMoved
     }
     return Set(touching.prefix(1) + (authors.isEmpty ? Array(suspects) : authors)).sorted(by: >)
-      .map { commits[$0].contributor.merging(authorship.byFile[file]) }
+      .map { commits[$0].contributor }
   }
 
   private func edit(at index: Int) -> TracedEdit {

@@ -17,7 +17,7 @@ package struct Authorship: Sendable {
   package var all: [Author] = []
   /// The authors of each changed key, as `blame` finds them, and those who wrote it while an error hid it.
   package var byKey: [ConfigPath: [Author]] = [:]
-  /// The authors of configsync.yaml and access.yaml.
+  /// The authors of each changed file.
   package var byFile: [String: [Author]] = [:]
 
   package init() {}

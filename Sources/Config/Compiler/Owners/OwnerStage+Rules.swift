@@ -41,7 +41,7 @@ extension OwnerStage {
     let authors: [Contributor] = attribution.contributors(to: Settings.fileName) { _, earlier in
       earlier[keyPath: group] == settings[keyPath: group]
     }
-    for (prefix, entry) in owners.entries where prefix.parent.flatMap(owners.owners) == nil {
+    for (prefix, entry) in owners.outermost {
       require(
         [entry], of: authors, for: .file(Settings.fileName), under: .ownership,
         at: Self.settingsPlace, key: prefix

@@ -7,6 +7,7 @@ import ConfigModel
 struct OwnerStage {
   private struct NeedKey: Hashable {
     let rule: Rule
+    let parts: [RulePart]
     let owners: Set<Account>
     let commit: CommitID?
   }
@@ -20,7 +21,9 @@ struct OwnerStage {
   let attribution: Attribution
   /// True if configsync.yaml and access.yaml are those of the commit before.
   let keepsRules: Bool
-  private let keys: KeySpace
+  let keys: KeySpace
+  /// Nil if the rules need no owner.
+  var ruleChanges: RuleChanges?
   private(set) var denials: [Objection] = []
   private var needs: [(key: NeedKey, need: ReviewNeed)] = []
   private var needIndices: [NeedKey: Int] = [:]
@@ -49,13 +52,16 @@ struct OwnerStage {
     var stage = self
     attribution.authorship = authorship
     stage.checkRules()
+    stage.checkRuleChanges()
     stage.check(keys)
-    return stage.denials + stage.needs.map { Objection($0.key.rule, needing: $0.need) }
+    return stage.denials
+      + stage.needs.map { Objection($0.key.rule, needing: $0.need, about: $0.key.parts) }
   }
 
   /// Each rule has a limit of its own, so that the errors of an excused one can't crowd out the others.
   private func mayDeny(under rule: Rule) -> Bool {
-    denialCounts[rule, default: 0] < CompilerLimits.ownerFindings
+    // Those of `restorableRule` are excused one by one.
+    rule == .restorableRule || denialCounts[rule, default: 0] < CompilerLimits.ownerFindings
   }
 
   /// Checks the authors of each changed key, even those of refused commits.
@@ -69,20 +75,9 @@ struct OwnerStage {
       }
     }
     if let last, !uses.isEmpty { checkSecrets(uses, after: last.keySpace) }
-    let ruling: Settings = last?.settings ?? settings
     for change in diff.changes
     where !settings.delegated.contains(change.key) && settings.only.contains(change.key) {
-      // An entry in another spelling counts if it is more specific.
-      let entries: [Owners] = [
-        owners.owners(of: change.key),
-        ruling.relaxedOwners.owners(of: ruling.identity(of: change.key)),
-      ].compactMap(\.self)
-      guard
-        let entry = entries.min(by: {
-          OwnerTable.precedes(
-            ruling.identity(of: $0.prefix.folder), ruling.identity(of: $1.prefix.folder))
-        })
-      else { continue }
+      guard let entry = entry(governing: change.key) else { continue }
       guard mayDeny(under: .keyOwner) else { return }
       // The line of a deleted key may be gone, too, so only its file is named.
       let place = change.new?.origin ?? SourceSpan(file: change.old?.origin.file ?? "")
@@ -94,6 +89,16 @@ struct OwnerStage {
         "'\(change.key)' is \(change.kind.rawValue) by \($0), who does not own it"
       }
     }
+  }
+
+  /// An entry in another spelling counts if it is more specific.
+  func entry(governing key: ConfigPath) -> Owners? {
+    let ruling = last?.settings ?? settings
+    return [owners.owners(of: key), ruling.relaxedOwners.owners(of: ruling.identity(of: key))]
+      .compactMap(\.self).min {
+        OwnerTable.precedes(
+          ruling.identity(of: $0.prefix.folder), ruling.identity(of: $1.prefix.folder))
+      }
   }
 
   /// Requires an owner of a key that has a secret for bringing it to another key. Otherwise a
@@ -140,13 +145,15 @@ struct OwnerStage {
   ///   - message: returns the error for the name of the first contributor.
   mutating func require(
     _ entries: [Owners], of authors: [Contributor], for subject: ReviewNeed.Subject,
-    under rule: Rule,
+    under rule: Rule, about parts: [RulePart] = [],
     at place: SourceSpan, key: ConfigPath, _ message: (String) -> String
   ) {
     func isOutside(_ author: Contributor) -> Bool { !entries.contains { author.isAmong($0) } }
     let accounts = Set(entries.flatMap(\.accounts))
     guard !accounts.isEmpty else {
-      return deny(authors.filter(isOutside), entries[0], under: rule, at: place, key: key, message)
+      return deny(
+        authors.filter(isOutside), entries[0], under: rule, about: parts, at: place, key: key,
+        message)
     }
     guard let last, authors.contains(where: isOutside) else { return }
     let editors: [Contributor] =
@@ -155,7 +162,7 @@ struct OwnerStage {
       case .file(let name): attribution.editors(of: name)
       }
     for author in editors + authors where isOutside(author) {
-      let id = NeedKey(rule: rule, owners: accounts, commit: author.commit)
+      let id = NeedKey(rule: rule, parts: parts, owners: accounts, commit: author.commit)
       let index: Int = needIndices[id] ?? needs.count
       if index == needs.count {
         needIndices[id] = index
@@ -173,7 +180,8 @@ struct OwnerStage {
   }
 
   private mutating func deny(
-    _ denied: [Contributor], _ entry: Owners, under rule: Rule, at place: SourceSpan,
+    _ denied: [Contributor], _ entry: Owners, under rule: Rule, about parts: [RulePart],
+    at place: SourceSpan,
     key: ConfigPath,
     _ message: (String) -> String
   ) {
@@ -196,6 +204,7 @@ struct OwnerStage {
       Objection(
         rule,
         Diagnostic(
-          .ownerDenied, at: place, key: key, message(author.name(outside: entry)), hint: hint)))
+          .ownerDenied, at: place, key: key, message(author.name(outside: entry)), hint: hint),
+        about: parts))
   }
 }

@@ -36,6 +36,11 @@ struct OwnerTable: Sendable {
     byFolder.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
   }
 
+  /// The entries that no other one contains: only that of `/`, if there is one.
+  var outermost: [(folder: ConfigPath, owners: Owners)] {
+    entries.filter { $0.folder.parent.flatMap(owners) == nil }
+  }
+
   subscript(_ folder: ConfigPath) -> Owners? { byFolder[folder] }
 
   /// Adds the owners of a folder.

@@ -128,12 +128,7 @@ struct PolicyStage: Sendable {
     guard !settings.policies.isEmpty else { return [] }
     var found: [ConfigPath: SourceTree.File] = [:]
     for policy in settings.policies {
-      // Every commit asks, so only the files under the pattern's literal start are read.
-      let start = String(decoding: policy.pattern.fixedStart.utf8.dropFirst(), as: UTF8.self)
-      let files: [SourceTree.File] = tree.files(below: start).filter {
-        JsonnetStage.isJsonnet($0.path) && !PolicyTests.isTest($0.path)
-          && policy.pattern.matches($0.path)
-      }
+      let files = tree.policies(matching: policy.pattern)
       for file in files { found[ConfigPath(escaped: file.path)] = file }
       guard files.isEmpty else { continue }
       diagnostics.append(

@@ -247,8 +247,8 @@ public struct FindingGuide: Sendable {
     message, severity}` with the severity `error` or `warning`.
     Fix the policy. `configsync test` runs its tests.
     owner.denied
-    A commit changes a key or its owners, and neither its author nor its merger owns the longest matching \
-    prefix. Owners come from the live commit, and are not checked in the working tree.
+    A commit changes a key or a rule, such as a setting, a schema or a policy, and neither its author nor its merger \
+    is among the owners that this needs. Owners come from the live commit, and are not checked in the working tree.
     Have an owner make the commit, or merge it with a merge commit. If it is already on the \
     branch, revert it, or have an owner push a commit with the trailer `Configsync-Approve: \
     FULL-COMMIT-ID`.

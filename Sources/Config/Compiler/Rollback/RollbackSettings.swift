@@ -4,7 +4,7 @@ import ConfigModel
 enum RollbackSettings {
   private typealias Section = (name: String, text: [UInt8])
 
-  private static let determiningKeys: Set<String> = [
+  static let determiningKeys: Set<String> = [
     "allowCiphertext", "compose", "encode", "files", "formats", "layers", "limits", "nulls",
     "prefix", "root",
     "schemas", "types",

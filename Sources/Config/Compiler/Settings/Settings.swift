@@ -110,6 +110,8 @@ public struct Settings: Sendable {
   var accessPlaces = AccessPlaces()
   public internal(set) var maximumValueBytes = 1 << 20
   var maximumKeys = 1_000_000
+  /// The JSON of each setting by its name, to tell which ones a commit changes. `sealTo` counts as a setting.
+  var written: [String: [UInt8]] = [:]
 
   public init() {}
 

@@ -58,6 +58,13 @@ struct SettingsReader {
     for member in members where member.key == "prefix" { readPrefix(member.value) }
     for member in members where member.key == "encode" { read(member) }
     for member in members where !["prefix", "encode"].contains(member.key) { read(member) }
+    for member in members {
+      settings.written[member.key] = member.value.canonicalJSON(nulls: .kept)
+    }
+    let recipients = settings.sealingRules.flatMap { [$0.match.pattern, $0.keyFile] }
+    if !recipients.isEmpty {
+      settings.written["sealTo"] = Array(recipients.joined(separator: "\0").utf8)
+    }
     checkOwners()
     checkProtected()
     if settings.compositions.contains(where: { $0.convention == .spring }) {

@@ -74,6 +74,7 @@ package struct SourceInputs {
   /// Returns true if the settings alone make a file an input.
   private static func isDeclared(_ file: SourceTree.File, by rules: PublishingRules) -> Bool {
     if SettingsFile.isSetting(file.path) || rules.isNamed(file.path) { return true }
+    if file.path.hasSuffix(Settings.keyFileExtension) { return true }
     if JsonnetStage.isJsonnet(file.path) || file.path.hasSuffix(".libsonnet") { return true }
     guard let name: String = rules.name(of: file) else { return false }
     let rule: Settings.FileRule? = rules.rule(for: name)

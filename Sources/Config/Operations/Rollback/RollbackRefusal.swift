@@ -22,7 +22,7 @@ package struct RollbackRefusal: Sendable {
         "To publish the value in plaintext again, add --allow-plaintext"
       } else if codes == [.ownerDenied] {
         "Only owners and the people in 'onCall' may roll back keys, and only owners may roll back "
-          + "permissions other than a service's (--to leaves those as they are). With --pull-request, an owner can approve it. "
+          + "permissions other than a service's, and settings such as 'prune' (--to leaves those as they are). With --pull-request, an owner can approve it. "
           + Self.emergencyAdvice
       } else if codes.allSatisfy({ $0.waiver == .prune }) {
         "To delete these keys, add --allow-prune"

@@ -66,6 +66,14 @@ struct Evidence {
       if try await isOnCall(in: admission), try await restoresBindings(in: admission) {
         admission.grant(excuse)
       }
+    case .restoredRules:
+      guard let claim else { return }
+      let search = RestoredRules(
+        in: admission, claimedBy: claim, isByOnCall: try await isOnCall(in: admission), judge: judge
+      )
+      if let parts = try await search.parts(given: restoration(in: admission)) {
+        admission.grant(restoring: parts)
+      }
     case .allowAmbiguous, .allowPrune, .allowPlaintext:
       try await addMergedWaivers(to: &admission)
     }

@@ -147,28 +147,35 @@ package struct LiveHistory {
     return Point(files: LiveFiles(parent), isAssumed: true)
   }
 
+  /// Visits the files of the last `RollbackSearch.depth` revisions, latest first, until `visit` returns false.
+  func forEachTree(in files: FileHistory, gap: Gap, visit: (SourceTree) throws -> Bool) async throws
+  {
+    var previous: Point?
+    for age in 0...RollbackSearch.depth {
+      previous = try await point(age: age, before: previous, gap: gap, in: files.source)
+      guard let previous, let tree = try await files.tree(of: previous.files), try visit(tree)
+      else { return }
+    }
+  }
+
   /// Returns true if each change of a right undoes one of the last `RollbackSearch.depth` revisions.
   func undoesEarlierChanges(_ changes: [AccessDifference], gap: Gap, in files: FileHistory)
     async throws -> Bool
   {
     var pending = Set(changes)
-    var previous: Point?
     var later: SourceTree?
-    for age in 0...RollbackSearch.depth where !pending.isEmpty {
-      previous = try await point(age: age, before: previous, gap: gap, in: files.source)
-      guard let previous, let tree: SourceTree = try await files.tree(of: previous.files) else {
-        break
-      }
-      if let newer: SourceTree = later,
+    try await forEachTree(in: files, gap: gap) { tree in
+      if let newer = later,
         !TreeChange.isSame(
           tree.file(at: Settings.accessFileName), newer.file(at: Settings.accessFileName))
       {
         let (old, new) = try (files.compile(tree), files.compile(newer))
-        guard old.keySpace != nil else { continue }
+        guard old.keySpace != nil else { return true }
         pending.subtract(
           AccessRights(old.settings.access).differences(from: AccessRights(new.settings.access)))
       }
       later = tree
+      return !pending.isEmpty
     }
     return pending.isEmpty
   }

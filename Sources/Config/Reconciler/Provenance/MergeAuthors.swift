@@ -43,7 +43,7 @@ struct MergeAuthors {
             + approvers[.commit(facts.commit), default: []])
         authors[facts.commit] = own
         found.all.append(own)
-        for path in try await editedRules(in: facts) { found.byFile[path, default: []].append(own) }
+        for path in try await editedFiles(in: facts) { found.byFile[path, default: []].append(own) }
       }
     }
     let old: ValueProbe.Snapshot = try await snapshot(of: base)
@@ -108,15 +108,14 @@ struct MergeAuthors {
     return found.credits.filter { unknown.isDisjoint(with: $0.keys) }
   }
 
-  /// Returns the settings files in which a commit differs from any of its parents.
-  private func editedRules(in facts: CommitFacts) async throws -> [String] {
+  /// Returns the files in which a commit differs from any of its parents.
+  private func editedFiles(in facts: CommitFacts) async throws -> [String] {
     let own: SourceTree = try await source.tree(of: facts.commit)
     var parents: [SourceTree] = []
     for parent in facts.parents { parents.append(try await source.tree(of: parent)) }
-    return try [Settings.fileName, Settings.accessFileName].filter { path in
-      try parents.isEmpty
-        || parents.contains { try $0.file(at: path)?.bytes() != own.file(at: path)?.bytes() }
-    }
+    return Set(
+      (parents.isEmpty ? [SourceTree([])] : parents).flatMap { own.changes(since: $0).map(\.path) }
+    ).sorted()
   }
 }
 

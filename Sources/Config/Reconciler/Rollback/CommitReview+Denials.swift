@@ -24,6 +24,7 @@ extension CommitReview {
     }
     var admission = Admission(of: files, after: history, cache: cache)
     // The caller has made the commit from earlier values, so that needs no search.
+    admission.grant(.restoredRules)
     if admission.isByOnCall {
       admission.grant(.onCall)
       admission.grant(.restoredBindings)

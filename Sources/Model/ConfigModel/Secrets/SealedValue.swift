@@ -137,3 +137,8 @@ public struct SealedValue: Hashable, Sendable {
   public static func == (left: SealedValue, right: SealedValue) -> Bool { left.text == right.text }
   public func hash(into hasher: inout Hasher) { hasher.combine(text) }
 }
+
+extension SealedValue {
+  /// The file at the top of a repository that has its public keys, unless `sealTo` names another.
+  package static let defaultKeyFile: String = ".configsync.pub"
+}
