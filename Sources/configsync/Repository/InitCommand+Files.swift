@@ -174,11 +174,12 @@ extension InitCommand {
       """
     ),
     (
-      ".githooks/pre-commit",
+      ".githooks/commit-msg",
       """
       #!/bin/sh
-      # Validates the working tree before each commit. To enable: git config core.hooksPath .githooks
-      exec configsync validate
+      # Validates the working tree before each commit, with the waivers in its message.
+      # To enable: git config core.hooksPath .githooks
+      exec configsync validate --message-file "$1"
 
       """
     ),

@@ -96,7 +96,7 @@ enum PipelineTemplates {
             env:
               CONFIGSYNC_FORGE_TOKEN: ${{ github.token }}
             run: configsync comment "$RUNNER_TEMP/plan.md"
-          - run: configsync validate --rev HEAD --base "${QUEUE_BASE:-HEAD^1}^0" \#(runnerCache) -o github
+          - run: configsync validate --strict --rev HEAD --base "${QUEUE_BASE:-HEAD^1}^0" \#(runnerCache) -o github
           - run: configsync test --rev HEAD
 
     """#
@@ -127,7 +127,7 @@ enum PipelineTemplates {
             env:
               CONFIGSYNC_FORGE_TOKEN: ${{ github.token }}
             run: configsync comment "$RUNNER_TEMP/plan.md"
-          - run: configsync validate --rev HEAD --base \#(baseBranch) \#(runnerCache)
+          - run: configsync validate --strict --rev HEAD --base \#(baseBranch) \#(runnerCache)
           - run: configsync test --rev HEAD
 
     """#
@@ -170,8 +170,8 @@ enum PipelineTemplates {
         - export CONFIGSYNC_CACHE_DIR="$(mktemp -d)"
         - configsync plan --base "$base" -o markdown > plan.md || [ $? -eq 1 ]
         - configsync comment plan.md || echo "See plan.md in the job's artifacts."
-        - configsync validate --rev HEAD --base "$base" -o codequality > findings.json || [ $? -eq 1 ]
-        - configsync validate --rev HEAD --base "$base"
+        - configsync validate --strict --rev HEAD --base "$base" -o codequality > findings.json || [ $? -eq 1 ]
+        - configsync validate --strict --rev HEAD --base "$base"
         - configsync test --rev HEAD -o junit > test.xml
       artifacts:
         when: always

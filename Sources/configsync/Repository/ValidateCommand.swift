@@ -38,11 +38,13 @@ struct ValidateCommand: AsyncParsableCommand {
   @Option(name: .shortAndLong, help: "text, json, sarif, junit, github or codequality (GitLab).")
   var output = Format.text
 
-  @Flag(
-    help:
-      "Treat warnings as errors. With --base, only those that the change adds, unless it is a rollback."
-  )
+  @Flag(help: "Treat warnings as errors. With --base, only those that the change adds.")
   var strict = false
+
+  @Option(
+    help: .init(
+      "The message of the coming commit, as a commit-msg hook gets it.", valueName: "file"))
+  var messageFile: String?
 
   @Flag(help: "Revalidate the working tree whenever a file changes, until interrupted.")
   var watch = false
@@ -52,6 +54,9 @@ struct ValidateCommand: AsyncParsableCommand {
 
   func validate() throws {
     if base != nil, rev == nil { throw ValidationError("--base requires --rev") }
+    if messageFile != nil, rev != nil {
+      throw ValidationError("--message-file can't be used with --rev")
+    }
     guard watch, rev != nil || output != .text else { return }
     throw ValidationError("--watch can't be used with --rev or -o")
   }
@@ -71,17 +76,24 @@ struct ValidateCommand: AsyncParsableCommand {
     let rev: String? = try await repository.gitName(of: rev)
     let base: String? = try await repository.gitName(of: base)
     let judged = try await ProgressLine.counting(cache) {
-      try await JudgedTree(
+      if let messageFile {
+        return try await JudgedTree(
+          workingTreeOf: repository, message: message(in: messageFile), cache)
+      }
+      return try await JudgedTree(
         at: rev, of: repository, since: base, trusting: trust.signers,
         pullRequest: PullRequestFacts(environment: ProcessInfo.processInfo.environment), cache)
     }
     judged.noteMissingParent()
     judged.merge?.printNotes(beside: judged.verdict)
     var review = SourceReview(cache: cache)
-    let compilation: Compilation = try await reviewed(judged, by: &review, cache: cache)
+    let (compilation, standing) = try await reviewed(judged, by: &review, cache: cache)
     noteIfUnused(in: repository, compilation)
-    var qualified: Compilation = compilation
-    qualified.diagnostics = compilation.diagnostics.map(repository.directory.qualified)
+    var shown = compilation
+    // Code scanning takes a diagnostic that a report lacks as fixed.
+    if [.text, .github].contains(output) { shown.diagnostics.removeAll(where: standing.contains) }
+    var qualified: Compilation = shown
+    qualified.diagnostics = shown.diagnostics.map(repository.directory.qualified)
     switch output {
     case .json: try printJSON(JSONReport(qualified))
     case .sarif: try printJSON(SARIFReport(qualified.diagnostics))
@@ -89,12 +101,12 @@ struct ValidateCommand: AsyncParsableCommand {
     case .junit: print(JUnitReport.render(qualified.diagnostics), terminator: "")
     case .github:
       print(GitHubReport.render(qualified.diagnostics), terminator: "")
-      print(summary(of: compilation, review, judged.verdict))
+      print(summary(of: compilation, standing: standing, review, judged.verdict))
     case .text:
       print(
-        render(compilation, of: judged.tree, in: repository.directory, color.style()),
+        render(shown, of: judged.tree, in: repository.directory, color.style()),
         terminator: "")
-      print(summary(of: compilation, review, judged.verdict))
+      print(summary(of: compilation, standing: standing, review, judged.verdict))
       if compilation.fileCount == 0, !compilation.diagnostics.hasErrors,
         judged.tree.file(at: Settings.fileName) == nil
       {
@@ -102,6 +114,13 @@ struct ValidateCommand: AsyncParsableCommand {
       }
     }
     return !compilation.diagnostics.hasErrors
+  }
+
+  private func message(in path: String) throws -> String {
+    guard let bytes = FileManager.default.contents(atPath: path) else {
+      throw CommandFailure(.unknown, "can't read the commit message in '\(printableLine(path))'")
+    }
+    return String(decoding: bytes, as: UTF8.self)
   }
 
   /// Warns if the argument is a file that no rule reads, since "valid" then says nothing about it.
@@ -115,41 +134,41 @@ struct ValidateCommand: AsyncParsableCommand {
     )
   }
 
-  /// Returns the compilation with the warnings of the review. With `--strict`, new warnings become errors.
+  /// Returns the compilation with the warnings of the review. With `--strict`, new warnings become errors, and
+  /// those that the base has are returned as standing.
   private func reviewed(_ judged: JudgedTree, by review: inout SourceReview, cache: CompileCache)
-    async throws -> Compilation
+    async throws -> (Compilation, standing: Set<Diagnostic>)
   {
     var reviewed: Compilation = judged.compilation
     // The warnings about a broken base are not for this change to fix.
     if judged.verdict?.isUnrelated == true, reviewed.keySpace == nil {
       reviewed.diagnostics.removeAll { $0.severity != .error }
-      return reviewed
+      return (reviewed, [])
     }
     reviewed.diagnostics = try await judged.diagnostics(by: &review, cache: cache)
-    var failing: [Diagnostic] =
-      strict ? reviewed.diagnostics.filter { $0.severity == .warning } : []
-    if let merge: PredictedMerge = judged.merge, !failing.isEmpty {
-      failing = try await merge.standingWarnings(cache: cache).added(
-        among: failing, in: judged.tree)
-      if !failing.isEmpty, try await merge.isRollback(cache: cache) { failing = [] }
-    }
-    let errors = Set(failing)
+    let warnings =
+      strict ? try await StrictWarnings(among: reviewed.diagnostics, of: judged, cache: cache) : nil
+    let errors = warnings?.failing ?? []
     for index in reviewed.diagnostics.indices where errors.contains(reviewed.diagnostics[index]) {
       reviewed.diagnostics[index].severity = .error
     }
     var seals = SealReview()
     reviewed.diagnostics += seals.warnings(about: reviewed, of: judged.tree)
-    return reviewed
+    return (reviewed, warnings?.standing ?? [])
   }
 
   private func summary(
-    of compilation: Compilation, _ review: SourceReview, _ verdict: MergeVerdict?
+    of compilation: Compilation, standing: Set<Diagnostic>, _ review: SourceReview,
+    _ verdict: MergeVerdict?
   )
     -> String
   {
     let errors = compilation.diagnostics.count { $0.severity == .error }
     let warnings = compilation.diagnostics.count { $0.severity == .warning }
-    let more = warnings > 0 ? ", \(warnings) warning\(warnings == 1 ? "" : "s")" : ""
+    let known = compilation.diagnostics.count(where: standing.contains)
+    let more =
+      (warnings > known ? ", " + counted(warnings - known, "warning") : "")
+      + (known > 0 ? ", " + counted(known, "warning") + " that the base has, too" : "")
     if errors == 0, compilation.keySpace == nil, verdict?.isUnrelated == true {
       return
         "not affected: the base has errors, but the change touches none of this source's inputs"

@@ -32,9 +32,11 @@ package struct JudgedTree {
   ///
   /// - Parameters:
   ///   - edited: the files that take the place of the working tree.
-  ///   - waivers: the mistakes that are only warnings.
+  ///   - waivers: the mistakes that are only notes.
+  ///   - message: that of the commit which is about to be made; nil if there is none yet.
   package init(
     workingTreeOf repository: GitRepository, edited: SourceTree? = nil, waivers: Set<Waiver> = [],
+    message: String? = nil,
     _ cache: CompileCache
   ) async throws {
     do {
@@ -43,7 +45,9 @@ package struct JudgedTree {
         if let edited { edited } else { try await JudgedTree.workingTree(of: repository) }
       try self.init(
         tree,
-        WorkingTreeEvidence(in: repository, head: head, waivers: waivers, cache: cache).verdict(
+        WorkingTreeEvidence(
+          in: repository, head: head, waivers: waivers, message: message, cache: cache
+        ).verdict(
           on: tree))
       change = head.map { (GitConfigSource(repository), $0, nil) }
     } catch let error as GitError {

@@ -168,11 +168,17 @@ package struct PredictedMerge: Sendable {
     return StandingWarnings(in: trees, cache: cache)
   }
 
+  /// Returns the waivers of the pull request's commits and title.
+  func waivers() async throws -> Set<Waiver> {
+    // A shallow clone may lack some of the commits, and then only the latest one counts.
+    let commits = (try? await source.commits(reachableFrom: tip, butNotFrom: base)) ?? [tip]
+    return try Waiver.all(in: commits.flatMap { try source.repository.facts(of: $0).trailers })
+  }
+
   /// Returns true if the change says that it is a revert, and its values confirm that.
-  package func isRollback(cache: CompileCache) async throws -> Bool {
+  func isRollback() async throws -> Bool {
     guard let live else { return false }
-    return try await CommitReview(of: source, as: .gitAlone(cache)).rollback(
-      in: tip, on: live, history: LiveHistory(assuming: live)) != nil
+    return try await review.isRollback(tip, after: live)
   }
 
   /// An explanation for the user if the base is not live; otherwise nil.

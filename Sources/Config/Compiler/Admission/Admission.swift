@@ -56,7 +56,7 @@ package struct Admission {
   package func search(in only: KeyFilter) -> RollbackSearch? {
     guard let live = check.live, let keys = check.compilation.keySpace else { return nil }
     return RollbackSearch(
-      from: live.restricted(to: only, cache: check.cache),
+      from: check.cache.keys(of: live.keySpace, matching: only), in: live.tree,
       to: check.cache.keys(of: keys, matching: only))
   }
 

@@ -15,10 +15,10 @@ public struct RollbackSearch: Sendable {
   package private(set) var pending: Set<ConfigPath>
 
   /// - Returns: nil if the commit changes no key.
-  init?(from live: CommitHistory.Published, to desired: KeySpace) {
-    liveTree = live.tree
+  package init?(from live: KeySpace, in tree: SourceTree, to desired: KeySpace) {
+    liveTree = tree
     self.desired = desired
-    pending = Set(KeySpaceDiff(from: live.keySpace, to: desired).changes.map(\.key))
+    pending = Set(KeySpaceDiff(from: live, to: desired).changes.map(\.key))
     if pending.isEmpty { return nil }
   }
 

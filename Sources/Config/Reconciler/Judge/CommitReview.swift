@@ -154,6 +154,21 @@ public struct CommitReview: Sendable {
     }
   }
 
+  /// Returns true if a commit says that it is a revert, and only returns keys to recently live values.
+  package func isRollback(_ commit: CommitID, after files: LiveFiles) async throws -> Bool {
+    let history = LiveHistory(assuming: files)
+    if try await rollback(in: commit, on: files, history: history) != nil { return true }
+    let past = FileHistory(of: source, cache: cache)
+    guard
+      let claim = try await RevertClaim(source.facts(of: commit), after: files.commit, of: source),
+      let live = try await past.tree(of: files), let old = try past.compile(live).keySpace,
+      let new = try await past.keys(of: LiveFiles(commit)),
+      let search = RollbackSearch(from: old, in: live, to: new)
+    else { return false }
+    return try await history.restoration(completing: search, claimedBy: claim, in: past)?.confirms(
+      claim) == true
+  }
+
   /// Returns the commits behind each claim to be a revert among those that wait.
   package func claimedReverts(upTo tip: CommitID, after head: CommitID) async throws
     -> [CommitFacts]
