@@ -7,6 +7,18 @@ func configuredTree(settings: String, files: [String: String]) -> SourceTree {
   treeWithIDs(files.merging(["configsync.yaml": "apiVersion: configsync/v1\n" + settings]) { $1 })
 }
 
+/// Returns the diagnostics of a commit that edits some files. Nil deletes one.
+func diagnostics(
+  from files: [String: String], editing edits: [String: String?], under settings: String,
+  waivers: Set<Waiver> = []
+) -> [Diagnostic] {
+  let old = configuredTree(settings: settings, files: files)
+  var edited = files
+  for (path, text) in edits { edited[path] = text }
+  let history = CommitHistory(by: ["a@b"], waivers: waivers) { $0 == 1 ? old : nil }
+  return compile(configuredTree(settings: settings, files: edited), after: history).diagnostics
+}
+
 /// Returns the diagnostics that `validate` shows for a tree without history.
 func reviewedDiagnostics(of tree: SourceTree) -> [Diagnostic] {
   let cache = CompileCache()

@@ -37,33 +37,27 @@ struct OrphanedOverrides {
     guard !shrunk.isEmpty else { return [] }
     let oldStacks: LayerStacks = old.stacks()
     let newStacks: LayerStacks = new.stacks()
-    let gained: [String: Set<String>] = findsMistakes ? newDefaults(in: newStacks) : [:]
+    let edits = findsMistakes ? LayerEdits(edits(in: newStacks)) : LayerEdits([])
     let found: [Diagnostic] = shrunk.flatMap { name, defaults in
-      // Its file has a new name, or has moved.
-      let isRewritten: Bool =
-        gained[name] != nil || new.outline(of: name) == nil && !gained.isEmpty
-      return oldStacks.files(above: name).flatMap { override in
+      oldStacks.files(above: name).flatMap { override in
         warnings(
           in: override, over: defaults, named: name, remaining: newStacks.files(below: override)
-        ) { orphan in isRewritten || gained.values.contains { $0.contains(orphan) } }
+        ) { edits.hasSuccessor(of: $0, removedFrom: name) }
       }
     }
     return Array(found.uniqueByPlace().prefix(CompilerLimits.diagnosticsPerFile))
   }
 
-  /// Returns the names that the change adds to lower layers, by the name of their file.
-  private func newDefaults(in stacks: LayerStacks) -> [String: Set<String>] {
-    var gained: [String: Set<String>] = [:]
-    for difference in new.tree.differences(from: old.tree) {
-      guard let name: String = new.layerName(ofPath: difference.path),
-        stacks.hasDefaults(in: name), let after: FileOutline = new.outline(of: name)
-      else { continue }
-      let index = PathIndex(of: [after, old.outline(of: name) ?? .empty])
-      for node in index.nodes.indices.dropFirst() where index.nodes[node].files == [0] {
-        gained[name, default: []].insert(index.text(of: node))
-      }
+  private func edits(in stacks: LayerStacks) -> [LayerEdits.File] {
+    new.tree.differences(from: old.tree).compactMap { difference in
+      guard
+        let name = new.layerName(ofPath: difference.path) ?? old.layerName(ofPath: difference.path)
+      else { return nil }
+      return LayerEdits.File(
+        name: name, hasDefaults: stacks.hasDefaults(in: name),
+        before: old.values(in: difference.old),
+        after: difference.new.map(new.values))
     }
-    return gained
   }
 
   private func losesNames(_ before: FileOutline, in after: FileOutline?) -> Bool {
@@ -120,6 +114,10 @@ struct OrphanedOverrides {
       PublishingRules(settings: settings).name(ofPath: path).flatMap {
         directories.directory(of: $0) != nil || settings.composition(of: $0) != nil ? $0 : nil
       }
+    }
+
+    func values(in file: SourceTree.File?) -> [ConfigValue] {
+      file.map(compiler.writtenValues) ?? []
     }
 
     /// Returns nil if a file is missing, raw or not published.
