@@ -18,6 +18,8 @@ FILE = "config/base/service-7.yaml"
 KEYSTROKES = {
     "a value": (11, "retries: {}"),
     "a new name": (11, "name{}: 1"),
+    "a blank value": (11, "retries: # {}"),
+    "a changed type": (11, "retries: 1,{}"),
     "a syntax error": (11, 'retries: "{}'),
     "a schema error": (2, "  port: 7000{}"),
     "a broken reference": (11, "retries: ${{./x{}}}"),
@@ -104,10 +106,12 @@ class Editor:
         return int(Path(f"/proc/{self.server.pid}/statm").read_text().split()[1]) * 4096 / 2**20
 
 
-def measure(program: str, services: int, edits: int) -> None:
+def measure(program: str, services: int, edits: int, commits: int) -> None:
     """Prints the medians for one size."""
     with tempfile.TemporaryDirectory() as folder:
         company = Company(program, Path(folder), services)
+        for done in range(0, commits, services):
+            company.commit(min(services, commits - done))
         rows: dict[str, list[float]] = {"cold validate": []}
         for _ in range(5):
             start = time.monotonic()
@@ -137,9 +141,11 @@ def main() -> None:
     parser.add_argument("--program", default=PROGRAM)
     parser.add_argument("--services", type=int, nargs="+", default=[200, 2000])
     parser.add_argument("--edits", type=int, default=10_000)
+    parser.add_argument("--commits", type=int, default=2000, help="the length of the history")
     arguments = parser.parse_args()
     for services in arguments.services:
-        measure(str(Path(arguments.program).resolve()), services, arguments.edits)
+        program = str(Path(arguments.program).resolve())
+        measure(program, services, arguments.edits, arguments.commits)
 
 
 if __name__ == "__main__":
