@@ -15,27 +15,65 @@ struct LostLayerTests {
 
   @Test(
     arguments: [
-      (["values-qa.yaml": nil], true), (["values-qa.yaml": "# a: 2"], true),
-      (["values-qa.yaml": "{}"], true),
-      (["values-qa.yaml": nil, "values.yaml": "{a: 1, b: 2}"], true), (["prod/x.yaml": nil], true),
-      (["values.yaml": ""], true), (["prod/x.yaml": ""], true),
-      (["values-qa.yaml": nil, "values.yaml": "{a: 2, b: 3}"], false),
-      (["values-qa.yaml": "b: 2"], false),
-      (["values-qa.yaml": nil, "values-qa.json": #"{"a": 3}"#], false),
-    ] as [([String: String?], Bool)])
-  func consentIsNeededIfValuesChange(edits: [String: String?], needsConsent: Bool) {
-    let old: SourceTree = configuredTree(settings: Self.settings, files: Self.files)
-    var files: [String: String] = Self.files
-    for (path, text) in edits { files[path] = text }
-    for allowsPrune in [false, true] {
-      let history = CommitHistory(by: ["a@b"], waivers: allowsPrune ? [.prune] : []) {
-        $0 == 1 ? old : nil
-      }
+      (["values-qa.yaml": nil], .layerRemoved), (["values-qa.yaml": "# a: 2"], .fileEmpty),
+      (["values-qa.yaml": nil, "values.yaml": "{a: 1, b: 2}"], .layerRemoved),
+      (["prod/x.yaml": nil], .layerRemoved),
+      (["values.yaml": ""], .fileEmpty), (["prod/x.yaml": ""], .fileEmpty),
+      (["values-qa.yaml": "{}"], nil),
+      (["values-qa.yaml": nil, "values.yaml": "{a: 2, b: 3}"], nil),
+      (["values-qa.yaml": "b: 2"], nil),
+      (["values-qa.yaml": nil, "values-qa.json": #"{"a": 3}"#], nil),
+      (["values-qa.yaml": nil, "values.yaml": "b: 1"], nil),
+      (["prod/x.yaml": nil, "base/x.yaml": "d: 1"], nil),
+    ] as [([String: String?], DiagnosticCode?)])
+  func aWaiverIsNeededIfValuesChange(edits: [String: String?], code: DiagnosticCode?) {
+    #expect(
+      diagnostics(from: Self.files, editing: edits, under: Self.settings).summary == code.map {
+        "error \($0.rawValue)"
+      } ?? "")
+    #expect(
+      diagnostics(from: Self.files, editing: edits, under: Self.settings, waivers: [.prune]).summary
+        == "")
+  }
+
+  @Test(arguments: [
+    ("a.yaml", "k: 1", ""), ("a.yaml", "k: 1", "# k: 1\n"), ("a.yaml", "k: 1", "null\n"),
+    ("a.yaml", "k: 1", "---\n"),
+    ("a.json", #"{"k": 1}"#, ""), ("a.json", #"{"k": 1}"#, "null"), ("a.json", #"{"k": 1}"#, "{}"),
+    ("a.toml", "k = 1", "# k = 1"), ("a.env", "K=1", ""), ("a.properties", "k=1", "\n"),
+    ("a.conf", "listen 80;", ""),
+    ("a.conf", "listen 80;", "\r\n"), ("a.jsonnet", "{k: 1}", "{}"),
+  ])
+  func anEmptiedFileNeedsEitherWaiver(path: String, old: String, new: String) {
+    let settings = """
+      files: [{match: '*.conf', encode: raw}, {match: '*.env', syntax: env}, {match: '*.properties', syntax: properties}]
+      """
+    for waivers in [[], [.plaintext], [.prune], [.ambiguous]] as [Set<Waiver>] {
+      let found = diagnostics(
+        from: [path: old, "b.yaml": "k: 1"], editing: [path: new], under: settings, waivers: waivers
+      )
       #expect(
-        compile(configuredTree(settings: Self.settings, files: files), after: history).diagnostics
-          .summary
-          == (needsConsent && !allowsPrune ? "error layer.removed" : ""))
+        found.filter { $0.severity == .error }.map(\.code)
+          == (waivers.isSubset(of: [.plaintext]) ? [.fileEmpty] : []))
     }
+  }
+
+  @Test(arguments: [
+    (["api/values.yaml", "api/qa.yaml", "api/prod.yaml"], ""),
+    (["api/qa.yaml"], "error layer.removed"),
+    (["api/qa.yaml", "api/prod.yaml"], "error layer.removed, error layer.removed"),
+  ])
+  func aServiceIsRetiredWithAllItsFiles(deleted: [String], expected: String) {
+    let names = ["api", "web"].flatMap { service in
+      ["values", "qa", "prod"].map { "\(service)/\($0).yaml" }
+    }
+    let found = diagnostics(
+      from: Dictionary(uniqueKeysWithValues: (names + ["all.yaml"]).map { ($0, "from: " + $0) }),
+      editing: Dictionary(uniqueKeysWithValues: deleted.map { ($0, nil) }),
+      under:
+        "compose: [{key: '{env}/{app}', files: [all.yaml, '{app}/values.yaml', '{app}/{env}.yaml']}]"
+    )
+    #expect(found.summary == expected)
   }
 
   @Test(arguments: [
@@ -51,7 +89,7 @@ struct LostLayerTests {
     #expect(found.filter { $0.severity == .error }.map(\.code) == [.layerRemoved])
   }
 
-  @Test(arguments: [("", "error layer.removed"), ("a: 3", "")])
+  @Test(arguments: [("", "error file.empty"), ("a: 3", "")])
   func aLinkedLayerIsLostWithTheContentOfItsTarget(text: String, expected: String) {
     let target: String = "../shared/qa.txt"
     let link = SourceTree.File(

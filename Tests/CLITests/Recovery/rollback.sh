@@ -78,9 +78,10 @@ says 0 '' configsync plan --repo "$work/second"
 git -C "$work/second" checkout -q -b experiment
 says 1 "follows the branch 'HEAD'" configsync apply --repo "$work/second"
 
-# The pre-commit hook accepts a manual rollback, too.
+# Only the history tells a manual rollback from any other large step, so a working tree is just warned.
 replicas 1
 sed -i 's/^replicas: .*/replicas: 3/' config/production/api.yaml
-says 0 'waived' configsync validate
+says 0 'warning: replicas may at most double' configsync validate
 sed -i 's/^replicas: .*/replicas: 4/' config/production/api.yaml
-says 1 'at most double' configsync validate
+commit
+says 1 'at most double' configsync validate --rev HEAD

@@ -13,6 +13,16 @@ extension EditableFile {
     return try? with(content: text.bytes + Array((start + "{}" + end).utf8))
   }
 
+  /// The file without that `{}`, so that a new member is written in block style.
+  var withoutEmptyMap: EditableFile {
+    guard format == .yaml, root.content == .map([]), text.slice(root.span) == "{}" else {
+      return self
+    }
+    let line = lines(around: range(of: root))
+    guard text.bytes[line].count(where: { $0 > 0x20 }) == 2 else { return self }
+    return (try? with(content: Self.applying([(line, "")], to: text.bytes))) ?? self
+  }
+
   /// Returns the file without a member of a map, and without the maps that this leaves empty. The comments on other
   /// lines stay.
   func removing(_ keys: [String]) throws(Problem) -> EditableFile {

@@ -156,7 +156,7 @@ extension KeyEdit {
       throw EditableFile.Problem(
         "'\(key)' belongs in the SOPS file \(place). Change it with 'sops edit \(path)'")
     }
-    return (file, original)
+    return (file.withoutEmptyMap, original)
   }
 }
 

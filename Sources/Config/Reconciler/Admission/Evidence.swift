@@ -47,8 +47,8 @@ struct Evidence {
     case .earlierValues:
       if try await restoration(in: admission) != nil { admission.grant(excuse) }
     case .rollback:
-      guard claim != nil else { return }
-      if let found = try await restoration(in: admission) {
+      guard let claim else { return }
+      if let found = try await restoration(in: admission), found.confirms(claim) {
         admission.grantRollback(restoring: try await unrecordedCommits(of: found))
       } else if admission.search == nil {
         // A revert that changes no key is harmless, but no search can confirm it.

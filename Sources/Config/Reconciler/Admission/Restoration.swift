@@ -14,6 +14,10 @@ struct Restoration {
     self.undoing = undoing
     if undoing.reachesGap, let step = undoing.steps.last { assumedCommits = [step.to.commit] }
   }
+
+  /// Returns true if the change says that it is a rollback. A squash lists all messages of its branch, so a claim
+  /// below the title counts only for the revision that it names.
+  func confirms(_ claim: RevertClaim) -> Bool { claim.isInTitle || undoing != nil }
 }
 
 extension LiveHistory {
