@@ -28,7 +28,9 @@ struct CompositionTests {
   @Test(arguments: [
     ("{a: 1, b: {c: 1}}", "b: {d: '1.0'}", #"{"a":1,"b":{"c":1,"d":"1.0"}}"#),
     ("{a: {b: 1}, c: null}", "{a: {b: null}, d: null}", #"{"a":{},"d":null}"#),
-    ("a: [1]", "a: [yes, 'yes', n, 0755, 1_000, 0.5]", #"{"a":[true,"yes",false,493,1000,0.5]}"#),
+    (
+      "a: [1, x]", "a: [yes, 'yes', n, 0755, 1_000, 0.5]", #"{"a":[true,"yes",false,493,1000,0.5]}"#
+    ),
     ("", "{a: 0, <<: {a: 1, b: 1}, <<: {b: 2}}", #"{"a":1,"b":2}"#),
   ])
   func valuesAreThoseOfHelm(defaults: String, overrides: String, expected: String) {

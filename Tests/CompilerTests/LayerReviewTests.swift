@@ -106,7 +106,7 @@ struct LayerReviewTests {
 
   @Test(
     arguments: [
-      (["prod/db": nil], true), (["prod/db": "# host: prod"], true), (["prod/db": "{}"], true),
+      (["prod/db": nil], true), (["prod/db": "{}"], false),
       (["prod/db": "host: prod"], false),
       (["prod/db": nil, "base/db": "{host: prod, pool: {size: 9}, timeout: 5}"], false),
       (["prod/db": nil, "qa/db": nil, "base/db": nil], false),

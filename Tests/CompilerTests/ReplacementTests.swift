@@ -44,7 +44,7 @@ struct ReplacementTests {
   ) {
     let found = diagnostics(
       from: ["base/a.yaml": "k: 1", "prod/a.yaml": "k: 2"],
-      editing: ["base/a.yaml": "k: 1\nv: " + row.old, "prod/a.yaml": "k: 2\nv: " + row.new],
+      editing: ["base/a.yaml": "k: 1\nv: " + row.old, "prod/a.yaml": "k: 3\nv: " + row.new],
       under: settings)
     #expect(errors(in: found) == [row.code].compactMap(\.self))
   }

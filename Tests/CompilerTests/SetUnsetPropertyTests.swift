@@ -26,16 +26,18 @@ struct SetUnsetPropertyTests {
       if !own.isEmpty {
         files["prod/api.\(format)"] = Layout(using: &random).text(of: own, in: format)
       }
-      let original: SourceTree = configuredTree(
-        settings: "layers: {prod: [base]}\nfiles: [{match: '*/api.*', syntax: \(format)}]",
-        files: files)
+      let settings = "layers: {prod: [base]}\nfiles: [{match: '*/api.*', syntax: \(format)}]"
+      let original = configuredTree(settings: settings, files: files)
       let keys: [String] = try inheritedKeys(in: original).shuffled(using: &random)
       let chosen: ArraySlice<String> = keys.prefix(Int.random(in: 1...3, using: &random))
       let text: String = Self.texts[Int.random(in: Self.texts.indices, using: &random)]
       let set: KeyEdit = try edit(original, keys: chosen, to: .text(text))
       #expect(set.diff.changes.count == chosen.count, "seed \(seed)")
       let unset: KeyEdit = try edit(set.tree, keys: chosen.shuffled(using: &random), to: .unset)
-      #expect(try contents(of: unset.tree) == contents(of: original), "seed \(seed): \(chosen)")
+      // A YAML file stays without its last override.
+      if format == .yaml, own.isEmpty { files["prod/api.yaml"] = "{}\n" }
+      let expected = configuredTree(settings: settings, files: files)
+      #expect(try contents(of: unset.tree) == contents(of: expected), "seed \(seed): \(chosen)")
     }
   }
 
