@@ -13,7 +13,8 @@ struct LayerEditsTests {
       "error key.orphaned"
     ),
     (["base/a.yaml": "port: 80", "base/b.yaml": "timeout: 6"], "error key.orphaned"),
-    (["base/a.yaml": "{retries: 3, port: 80}"], "warning key.orphaned"),
+    (["base/a.yaml": "{timeout_ms: 5000, port: 80}"], "error key.orphaned"),
+    (["base/a.yaml": "{port: 80, retries: 3}"], "warning key.orphaned"),
     (["base/a.yaml": "port: 80"], "warning key.orphaned"),
   ])
   func onlyARenameOrAMoveIsRefused(edits: [String: String], expected: String) {

@@ -14,6 +14,8 @@ struct ReplacementTests {
     ("5", "1,000", .valueType), ("5", "1_000", .valueType), ("[a]", "a", .valueType),
     ("[80, 443]", "\n- 80\n- 443\n- 8,080", .valueType), ("[a, b]", "\n- a\n-", .valueType),
     ("[{name: a, tls: true}]", "[{name: new, tls: x}, {name: a, tls: ture}]", .valueType),
+    ("[{host: a, port: 1}]", "\n- host:\n  port: 1\n- host: b\n  port: 2", .valueType),
+    ("[{host: a}, {host: b, port: 1}]", "\n- host:", .valueType),
     ("1.9", "1.10", .numberLossy), ("'1.9'", "2.0", .numberLossy), ("latest", "1.10", .numberLossy),
     ("auto", "off", .textBoolean), ("[se]", "[se, NO]", .textBoolean),
     ("db", "null", nil), ("db", "~", nil), ("false", "'flase'", nil), ("5", "\"1,000\"", nil),
@@ -47,6 +49,23 @@ struct ReplacementTests {
       editing: ["base/a.yaml": "k: 1\nv: " + row.old, "prod/a.yaml": "k: 3\nv: " + row.new],
       under: settings)
     #expect(errors(in: found) == [row.code].compactMap(\.self))
+  }
+
+  @Test func aPlaceholderOfSpringMayReplaceAnyType() {
+    let found = diagnostics(
+      from: ["a.yaml": "v: false", "b.yaml": "k: 1"], editing: ["b.yaml": "v: ${V:true}"],
+      under: "compose: [{key: a, files: [a.yaml, b.yaml], merge: spring}]")
+    #expect(errors(in: found) == [])
+  }
+
+  @Test func aSchemaOfOneEnvironmentDoesNotDecideForAnother() {
+    let found = diagnostics(
+      from: [
+        "base/a.yaml": "v: false", "qa/a.yaml": "k: 1", "prod/a.yaml": "k: 1",
+        ".s.json": #"{"properties": {"v": {"type": ["boolean", "string"]}}}"#,
+      ], editing: ["base/a.yaml": "v: flase"],
+      under: "layers: {qa: [base], prod: [base]}\nfiles: [{match: qa/a.yaml, schema: .s.json}]")
+    #expect(errors(in: found) == [.valueType])
   }
 
   @Test(arguments: [

@@ -2,8 +2,9 @@ import ConfigModel
 
 /// The settings that a change adds to layers or removes from them, which show whether a removed default has a successor.
 ///
-/// For example, `timeout: 5` becomes `deadline: 5`. The equal value shows a rename, so an override of `timeout` has
-/// lost its effect. If it becomes `retries: 3`, the two may be unrelated, unless staging's file makes the same swap.
+/// For example, `timeout_ms: 5000` takes the place of `timeout: 5`, so an override of `timeout` has lost its effect. A
+/// setting that is added elsewhere in the file may be unrelated, unless it has the same value, or staging's file makes
+/// the same swap.
 struct LayerEdits {
   struct File {
     let name: String
@@ -13,17 +14,29 @@ struct LayerEdits {
     /// The values by their dotted names, in any spelling.
     let added: [String: [UInt8]]
     let removed: [String: [UInt8]]
+    /// For each added or removed setting, the last one before it that stays; empty at the start of the file.
+    let predecessors: [String: String]
 
     /// - Parameter after: nil if the file is deleted.
     init(name: String, hasDefaults: Bool, before: [ConfigValue], after: [ConfigValue]?) {
-      func settings(in documents: [ConfigValue]) -> [String: [UInt8]] {
-        Dictionary(
-          documents.flatMap { SpringProperties.all(in: $0) }.map {
-            (identity(of: $0.key), $0.value.canonicalJSON(nulls: .kept))
-          }
-        ) { $1 }
+      let lists = [before, after ?? []].map { documents in
+        documents.flatMap { SpringProperties.all(in: $0) }.map {
+          (identity(of: $0.key), $0.value.canonicalJSON(nulls: .kept))
+        }
       }
-      let (old, new) = (settings(in: before), settings(in: after ?? []))
+      let (old, new) = (Dictionary(lists[0]) { $1 }, Dictionary(lists[1]) { $1 })
+      var found: [String: String] = [:]
+      for list in lists {
+        var last = ""
+        for (setting, _) in list {
+          if old[setting] != nil, new[setting] != nil {
+            last = setting
+          } else {
+            found[setting] = last
+          }
+        }
+      }
+      predecessors = found
       self.name = name
       self.hasDefaults = hasDefaults
       isDeleted = after == nil
@@ -45,8 +58,10 @@ struct LayerEdits {
     if defaults.contains(where: { $0.added.keys.contains(where: isPart) }) { return true }
     let candidates = (origin.isDeleted ? defaults : [origin]).flatMap(\.added)
     let values = Set(origin.removed.filter { isPart($0.key) }.values)
+    let places = Set(origin.removed.keys.filter(isPart).map { origin.predecessors[$0] })
     return candidates.contains { candidate in
       values.contains(candidate.value)
+        || origin.added[candidate.key] != nil && places.contains(origin.predecessors[candidate.key])
         || files.contains {
           $0.name != name && $0.added[candidate.key] != nil
             && $0.removed.keys.contains(where: isPart)

@@ -69,7 +69,11 @@ struct LostLayers {
       let hasOthers = namespace.directories.contains {
         $0 != own && !stacks.files(in: $0, mergedWith: name).isEmpty
       }
-      return hasOthers ? Loss(kind: .file, path: path, key: key) : nil
+      // A namespace whose directory is gone has lost the services that still run elsewhere.
+      let isAbandoned =
+        own == namespace.namespace && !tree.hasFiles(below: settings.path(ofName: own + "/"))
+        && settings.layers.contains { !stacks.files(in: $0.namespace, mergedWith: name).isEmpty }
+      return hasOthers || isAbandoned ? Loss(kind: .file, path: path, key: key) : nil
     }
   }
 
@@ -137,9 +141,15 @@ struct LostLayers {
     .filter { loss.kind == .document || !hasMoved($0) && !isDeletedByName($0) }
   }
 
-  /// Returns true if a new file defines a key, as after a rename of the layer's file.
+  /// Returns true if a new file defines a key, as after a rename of the layer's file. A renamed default doesn't count.
   private func hasMoved(_ key: ConfigPath) -> Bool {
-    values.after.definition(of: key).map { values.old.tree.file(at: $0.span.file) == nil } == true
+    guard let step = values.after.definition(of: key),
+      values.old.tree.file(at: step.span.file) == nil
+    else { return false }
+    return !values.before.explain(key).steps.dropFirst().contains { lower in
+      tree.file(at: lower.span.file) == nil
+        && step.value.map { lower.value?.hasContent(of: $0) } == true
+    }
   }
 
   /// Returns true if the change also deletes a key's name from a file that stays. A file of another environment counts

@@ -55,7 +55,7 @@ struct Replacement {
     let isUniform = earlier.allSatisfy { $0.typeName == earlier[0].typeName }
     return added.enumerated().compactMap { index, item in
       let inPlace = added.count == removed.count ? removed[index] : nil
-      guard let first = item.members.first else {
+      guard !item.members.isEmpty else {
         return (inPlace ?? (isUniform ? earlier.last : nil)).map { (item, $0) }
       }
       if let inPlace,
@@ -64,7 +64,12 @@ struct Replacement {
       {
         return (item, inPlace)
       }
-      return byMember[text(of: first)].map { (item, $0) }
+      let isBlank = item.members.allSatisfy(\.value.isImplicitNull)
+      // A common value, such as a port, may be that of any item. So beyond the first member, it only exposes blanks.
+      let partners =
+        item.members.contains(where: \.value.isImplicitNull) ? item.members : [item.members[0]]
+      let partner = partners.lazy.compactMap { byMember[text(of: $0)] }.first
+      return (partner ?? (isBlank ? removed.first : nil)).map { (item, $0) }
     }
   }
 
@@ -92,19 +97,21 @@ struct Replacement {
     case (.number(let digits), .number(let earlier)):
       return digits.extendsDecimals(of: earlier) ? lossyNumber(digits, "follows \(earlier)") : nil
     case (.number(let digits), .string(let earlier)):
-      if let spelling, spelling != digits { return respelled(spelling, as: digits) }
+      if spelling ?? digits != digits { return respelled() }
       let isWhole = digits.hasSuffix(".0") && !earlier.isVersion
       return digits.hasTrailingZero && !isWhole
         || digits.utf8.contains { $0 | 0x20 == UInt8(ascii: "e") }
         ? lossyNumber(digits, "replaces a string") : nil
     case (.boolean(let flag), .string):
-      return spelling.flatMap { $0 == String(flag) ? nil : respelled($0, as: String(flag)) }
+      return spelling ?? String(flag) == String(flag) ? nil : respelled()
     case (_, .map): return nil
     default: return typeChange("this value is \(new.typeName), and", hint: "write \(old.typeName)")
     }
   }
 
   private func mistake(inText text: String) -> Diagnostic? {
+    // The service's framework resolves this placeholder, as Spring does.
+    guard !text.hasPrefix("${") else { return nil }
     let fix: String
     switch old.content {
     case .boolean: fix = "write true or false"
@@ -133,10 +140,11 @@ struct Replacement {
       .asMistake()
   }
 
-  private func respelled(_ spelling: String, as published: String) -> Diagnostic {
+  /// Like every `value.type`, it quotes no value, so that a refusal's record may keep it.
+  private func respelled() -> Diagnostic {
     typeChange(
       "this value is read as \(new.typeName) with another spelling, and",
-      hint: "write \"\(spelling)\" for a string, or \(published) for \(new.typeName)")
+      hint: "quote it for a string, or spell it as JSON does for \(new.typeName)")
   }
 
   private func lossyNumber(_ digits: String, _ circumstance: String) -> Diagnostic {

@@ -30,14 +30,18 @@ enum DeclaredTypes {
         }
       let documents = explainer.documents(using: path)
       for (name, value) in parts {
-        let keys =
-          documents + documents.compactMap { document in name.map { document.appending($0) } }
-        for program in keys.flatMap({ schemas.byDocument[$0] ?? [] }).unique().compactMap(
-          shelf.program)
-        {
-          declared.formUnion(
-            places(in: value, namedAt: value.span, under: SchemaOutline(of: program)))
+        // A default needs a schema in each document that inherits it.
+        let perDocument = documents.map { document in
+          let keys = [document] + (name.map { [document.appending($0)] } ?? [])
+          return keys.flatMap { schemas.byDocument[$0] ?? [] }.unique()
         }
+        let found = perDocument.map { names in
+          Set(
+            names.compactMap(shelf.program).flatMap {
+              places(in: value, namedAt: value.span, under: SchemaOutline(of: $0))
+            })
+        }
+        declared.formUnion(found.dropFirst().reduce(found.first ?? []) { $0.intersection($1) })
       }
     }
     return diagnostics.filter { !isAboutType($0) || !declared.contains($0.span) }
