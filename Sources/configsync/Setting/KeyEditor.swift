@@ -118,6 +118,9 @@ struct KeyEditor {
       !edit.unsetKeys.isEmpty && $0.code.waiver == .prune
     }
     if !message.allowsPrune { report.addedWarnings += guards }
+    report.addedWarnings += judged.compilation.diagnostics.filter {
+      $0.code == .policyViolation && !report.addedWarnings.contains($0)
+    }
     if !dryRun { try repository.write(files: edit.files, of: edit.tree, replacing: tree) }
     report.printChanges()
     let waivers: [Waiver?] = [

@@ -37,6 +37,23 @@ import Testing
       ])
   }
 
+  @Test func aRollbackByOnCallKeepsASettingThatNeedsItsOwners() async throws {
+    let rules = "owners: {/: [ann@example.com]}\nonCall: [ola@example.com]"
+    let shop = try Workshop(settings: rules)
+    try await shop.reconcile()
+    try shop.git.write([
+      "configsync.yaml":
+        "apiVersion: configsync/v1\nroot: config\n\(rules)\nprune: {maxDeletes: 9}\n"
+    ])
+    try await shop.ship("db/a", "bad")
+    let rollback = try await shop.rollback(.undoLatest)
+    #expect(rollback.preview.notes.contains { $0.contains("'prune' in configsync.yaml") })
+    try shop.git.run("merge", "-q", "--ff-only", rollback.commit.text)
+    try await shop.reconcile()
+    #expect(try await shop.source().status.head?.commit == rollback.commit)
+    #expect(shop.store.values()["/db/a"] == "old")
+  }
+
   @Test func aRejectedChangeOfRulesIsNotPublishedEither() async throws {
     try shop.git.write([
       "access.yaml": "apiVersion: configsync/v1\nroles: {db: [{prefix: /db/, access: read}]}\n"

@@ -55,6 +55,30 @@ package struct RuleChanges {
       ? nil : "changes the rules: " + shortList(of: parts.sorted().map(\.description))
   }
 
+  /// Takes the settings that a rollback can't restore without their owners out of a revert, since it would otherwise be
+  /// refused, along with every later commit.
+  ///
+  /// - Returns: nil if there are none, or if they are all that the revert changes.
+  package static func keepingOwnedSettings(of current: SourceTree, in reverted: SourceTree) throws
+    -> (tree: SourceTree, kept: [RulePart])?
+  {
+    guard let before = readSettings(current), before.hasOwners, let after = readSettings(reverted),
+      let today = try current.file(at: Settings.fileName)?.bytes(),
+      let earlier = try reverted.file(at: Settings.fileName)?.bytes()
+    else { return nil }
+    let changed = Set(before.written.keys).union(after.written.keys).filter {
+      before.written[$0] != after.written[$0]
+    }
+    let names = changed.subtracting(otherSettings).filter {
+      RulePart.setting($0).rule == .otherRule
+    }
+    guard !names.isEmpty, names != changed || reverted.changes(since: current).count > 1,
+      let text = RollbackSettings.restoring(today, in: earlier, only: names)
+    else { return nil }
+    let file = SourceTree.File(path: Settings.fileName, byteCount: text.count) { text }
+    return (reverted.applying([(file.path, file)]), names.sorted().map(RulePart.setting))
+  }
+
   /// A file that no rule names today may be named tomorrow. Other tools have `.pub` files, too.
   private static func hasPublicKey(_ file: SourceTree.File?) -> Bool {
     guard let file, file.path.hasSuffix(Settings.keyFileExtension),

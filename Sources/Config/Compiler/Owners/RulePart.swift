@@ -37,7 +37,9 @@ package enum RulePart: Hashable, Comparable, Sendable, CustomStringConvertible {
   var rule: Rule {
     switch self {
     case .setting(let name):
-      isPolicy || RollbackSettings.determiningKeys.contains(name) ? .restorableRule : .otherRule
+      // `sealTo` is part of `files`, which a rollback restores as a whole.
+      isPolicy || name == "sealTo" || RollbackSettings.determiningKeys.contains(name)
+        ? .restorableRule : .otherRule
     case .policy, .schema, .schemaReference: .restorableRule
     case .publicKeys: .otherRule
     }

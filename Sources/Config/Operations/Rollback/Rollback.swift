@@ -102,6 +102,13 @@ package struct Rollback {
       delegated += plan.delegated
       untouched += plan.untouched.map { repository.directory.prefix + $0 }
     }
+    if case .revert = goal, live != nil, waiting == nil,
+      let (tree, kept) = try RuleChanges.keepingOwnedSettings(of: branch, in: files),
+      compiles(tree) == compiles(files)
+    {
+      files = tree
+      untouched += kept.map(\.description)
+    }
     try writeTree(replacing: branch)
     isUndecided = live == nil && changesNothing && !untouched.isEmpty && !compiles(files)
   }

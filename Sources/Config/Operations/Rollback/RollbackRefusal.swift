@@ -26,6 +26,8 @@ package struct RollbackRefusal: Sendable {
           + Self.emergencyAdvice
       } else if codes.allSatisfy({ $0.waiver == .prune }) {
         "To delete these keys, add --allow-prune"
+      } else if codes.allSatisfy({ $0.waiver == .ambiguous }) {
+        "Git alone doesn't show that these values were live. If they were, add --force"
       } else {
         "If a waiting commit causes the error, add --with-waiting. Otherwise, fix it in a commit of your own. "
           + Self.emergencyAdvice
