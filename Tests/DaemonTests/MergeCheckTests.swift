@@ -117,7 +117,7 @@ struct MergeCheckTests {
     try git.run(
       "rebase", "-q", "main", "--exec",
       "git commit -q --amend --no-edit --author 'O <owner@example.com>'")
-    #expect(try await status(live: live) == "success: valid if merged")
+    #expect(try await status(live: live).contains(/^success: valid.* changes the rules: 'owners'/))
   }
 
   @Test func aMethodThatLosesAnAuthorOrAConsentIsNamed() async throws {

@@ -1,5 +1,6 @@
 import Compiler
 import RecordModel
+import Records
 import TestSupport
 import Testing
 
@@ -8,8 +9,7 @@ import Testing
 /// Tests that `validate`, which has no store, and the reconciler come to the same verdicts.
 struct CommitReviewTests {
   private static let authors = ["ada@example.com", "bob@example.com"]
-  /// Only the store's records show which values a rollback may restore.
-  private static let header: String = "apiVersion: configsync/v1\nrollbacks: checked\n"
+  private static let header: String = "apiVersion: configsync/v1\n"
   /// Settings that a random commit chooses from. The last one can't be read.
   private static let settings = [
     header, header + "owners: {/a/: [ada@example.com]}\n", header + "prune: {maxDeletes: 0}\n",
@@ -48,7 +48,14 @@ struct CommitReviewTests {
           _ = source.commit(files, by: Self.authors.randomElement(using: &random) ?? "")
         }
         let tip = try source.tip()
-        let review = CommitReview(of: source, as: .gitAlone(CompileCache()))
+        // Only the store's records show which values a rollback may restore.
+        let records = RecordReader(target)
+        let status = try #require(await records.plainStatuses().first)
+        let review = CommitReview(
+          of: source,
+          as: try await SourceView(
+            of: status, in: records, clock: ReconcilerClock(now: { 0 }, offset: { _, _ in 0 }),
+            cache: CompileCache()))
         let isValid = try await review.judge(tip, after: live).keySpace != nil
         let report = try await reconciler(source, target).run(ReconcileOptions())
         #expect((report.head == tip) == isValid, "\(source.commits)")

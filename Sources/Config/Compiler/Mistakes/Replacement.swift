@@ -112,6 +112,8 @@ struct Replacement {
   private func mistake(inText text: String) -> Diagnostic? {
     // The service's framework resolves this placeholder, as Spring does.
     guard !text.hasPrefix("${") else { return nil }
+    // `text.space` names the cause.
+    guard text.first?.isWhitespace != true, text.last?.isWhitespace != true else { return nil }
     let fix: String
     switch old.content {
     case .boolean: fix = "write true or false"
