@@ -64,10 +64,10 @@ struct Replacement {
       {
         return (item, inPlace)
       }
-      let isBlank = item.members.allSatisfy(\.value.isImplicitNull)
+      let isBlank = item.members.allSatisfy(\.value.isNull)
       // A common value, such as a port, may be that of any item. So beyond the first member, it only exposes blanks.
       let partners =
-        item.members.contains(where: \.value.isImplicitNull) ? item.members : [item.members[0]]
+        item.members.contains(where: \.value.isNull) ? item.members : [item.members[0]]
       let partner = partners.lazy.compactMap { byMember[text(of: $0)] }.first
       return (partner ?? (isBlank ? removed.first : nil)).map { (item, $0) }
     }

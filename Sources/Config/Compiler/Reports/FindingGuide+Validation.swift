@@ -12,7 +12,7 @@ extension FindingGuide {
     key.orphaned
     A change removes a setting from a lower layer, and a higher one still sets it. After a rename, that \
     environment gets the default under the new name, so it is an error if the default moves to another file, or if \
-    a new default has its value or replaces it in another layer, too. Otherwise it is a warning.
+    a new default takes its place, has its value, or replaces it in another layer, too. Otherwise it is a warning.
     Rename or remove the override. If it should stay, add the trailer `Configsync-Allow-Prune: true`.
     layer.removed
     A layer's file was deleted, or the settings no longer use it, and a value that it gave changes or disappears. That \

@@ -75,7 +75,6 @@ package struct Rollback {
         steps.append((before, state, .reverted, reach ?? cache.only))
       }
     }
-    func compiles(_ tree: SourceTree) -> Bool { compileValues(tree, cache: cache).keySpace != nil }
     func load(_ files: LiveFiles) async throws -> SourceTree {
       try await Rollback.tree(of: files, in: repository, cache: cache)
     }
@@ -102,15 +101,21 @@ package struct Rollback {
       delegated += plan.delegated
       untouched += plan.untouched.map { repository.directory.prefix + $0 }
     }
-    if case .revert = goal, live != nil, waiting == nil,
-      let (tree, kept) = try RuleChanges.keepingOwnedSettings(of: branch, in: files),
-      compiles(tree) == compiles(files)
-    {
-      files = tree
-      untouched += kept.map(\.description)
-    }
+    if case .revert = goal, live != nil, waiting == nil { try keepOwnedSettings(of: branch) }
     try writeTree(replacing: branch)
     isUndecided = live == nil && changesNothing && !untouched.isEmpty && !compiles(files)
+  }
+
+  private func compiles(_ tree: SourceTree) -> Bool {
+    compileValues(tree, cache: cache).keySpace != nil
+  }
+
+  private mutating func keepOwnedSettings(of branch: SourceTree) throws {
+    guard let (tree, kept) = try RuleChanges.keepingOwnedSettings(of: branch, in: files),
+      compiles(tree) == compiles(files)
+    else { return }
+    files = tree
+    untouched += kept.map(\.description)
   }
 
   private mutating func writeTree(replacing branch: SourceTree) throws {
