@@ -60,3 +60,10 @@ save Edits
 says 0 valid check
 configsync set production/shop/hostname db
 holds config/production/shop.yaml 'hostname: db'
+
+# The default of an override is renamed while its pull request is open.
+git checkout -q . && git switch -qc late main
+echo 'mode: fast' >>config/production/shop.yaml && save Fast
+git switch -q main && sed -i 's/^mode: on/speed: slow/' config/base/shop.yaml && save Rename
+git switch -q late
+says 1 key.orphaned check

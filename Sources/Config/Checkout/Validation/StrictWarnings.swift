@@ -22,6 +22,9 @@ package struct StrictWarnings {
       among: warnings, in: judged.tree)
     standing = failing.subtracting(added)
     failing = Set(added.filter { !Self.advisory.contains($0.code) })
+    // The base has renamed the default since the branch began, which the reconciler can't see in a squash.
+    let orphans = added.filter { $0.code == .keyOrphaned && $0.mistake != nil }
+    if !orphans.isEmpty, try await !merge.waivers().contains(.prune) { failing.formUnion(orphans) }
     guard !failing.isEmpty else { return }
     if try await merge.waivers().contains(.ambiguous) {
       failing = []

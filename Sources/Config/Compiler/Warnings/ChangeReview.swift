@@ -27,7 +27,7 @@ package enum ChangeReview {
         after.hasLayers
       else { return [] }
       return OrphanedOverrides(from: (old, before), to: (new, after), cache: CompileCache())
-        .warnings(besides: [])
+        .warnings(besides: [], findsMistakes: true)
     }
     let found: [Diagnostic] = orphans(from: head, to: merge)
     // The base answers for the overrides that it has left behind itself.
