@@ -26,4 +26,14 @@ struct LayerEditsTests {
       from: files, editing: edits, under: "layers: {prod: [base], qa: [base]}")
     #expect(Set(found.map { [$0].summary }) == [expected])
   }
+
+  @Test(arguments: [("port: 80", false), ("{port: 80, zone: a}", true)])
+  func onlyTheSameCommitReplacesADefault(between: String, isReplaced: Bool) {
+    let versions = ["{port: 80, timeout: 5}", between, "{port: 80, zone: a}"].map {
+      [readYAML(Array($0.utf8), named: "a.yaml").value].compactMap(\.self)
+    }
+    let file = LayerEdits.File(
+      name: "a", hasDefaults: true, before: versions[0], between: [versions[1]], after: versions[2])
+    #expect(LayerEdits([file]).hasSuccessor(of: "timeout", removedFrom: "a") == isReplaced)
+  }
 }

@@ -35,10 +35,9 @@ says 2 'standard input' configsync secret seal production/api/password canary-ne
 says 2 'standard input' configsync secret seal production/api/password=canary-new
 prints_nothing git status --porcelain
 
-says 0 'staging/api.yaml has no values left' configsync unset staging/api/timeout
-same "$(git status --porcelain)" ' D staging/api.yaml'
-says 0 "with '[allow-prune]' in the title" configsync unset qa/api/timeout
-same "$(grep -c 'qa/api.yaml:1: removing this layer' "$work/commands.log")" 1
+configsync unset staging/api/timeout
+holds staging/api.yaml '{}'
+says 0 'Commit it to publish' configsync unset qa/api/timeout
 git checkout -q .
 
 git init -q --bare -b main "$work/origin.git"
@@ -53,8 +52,6 @@ has /production/api/timeout 5
 says 1 'no key' configsync get /production/api/legacy
 same "$(title)" 'Unset /production/api/timeout, /production/api/legacy'
 
-# The command never consents to the loss of a layer by itself.
-says 1 'pass --allow-prune' configsync unset qa/api/timeout --push
 says 0 'live: applied' configsync unset qa/api/timeout --allow-prune --push --wait -m 'Simplify QA'
 same "$(title)" 'Simplify QA [allow-prune]'
 

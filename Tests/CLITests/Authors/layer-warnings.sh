@@ -42,12 +42,12 @@ prints_exactly "configsync: warning: to be squashed, the pull request must have 
   grep warning "$work/commands.log"
 
 # Each pull request is flagged against a main that has moved, unless it gives its consent.
-flags() { # DIAGNOSTIC [EXIT_CODE_WITH_CONSENT]
+flags() { # DIAGNOSTIC
   commit
   says 1 "[$1]" configsync validate --strict --rev HEAD --base main
   says 1 "[$1]" configsync plan --base main
   git commit --quiet --amend -m 'Intended [allow-prune]'
-  says "${2:-0}" '' configsync validate --strict --rev HEAD --base main
+  says 0 '' configsync validate --strict --rev HEAD --base main
 }
 git switch --quiet --create override main
 git switch --quiet main && sed -i s/timeout/deadline/ base/db.yaml && commit
@@ -59,7 +59,6 @@ says 1 '[key.orphaned]' configsync validate --strict --rev HEAD --base main
 sed -i s/timeout/deadline/ staging/db.yaml && commit
 says 0 '' configsync validate --strict --rev HEAD --base main
 
-# Without the second file, removing the layer would be a rollback.
 git switch --quiet main && mkdir large && echo 'size: 50' >large/queue.yaml && echo 'size: 4' >base/mail.yaml
 sed -i 's/\[base\]/[base, large]/' configsync.yaml
 echo 'files: [{match: "*/cache.yaml", schema: .cache.json}]' >>configsync.yaml
@@ -67,10 +66,13 @@ echo '{"properties": {"size": {"type": "integer"}}}' >.cache.json && commit
 git switch --quiet --create unlisted && sed -i 's/, large//' configsync.yaml && git rm -rq large
 flags layer.removed
 
-# No consent waives a value that the running code may reject, but a rollback proceeds.
+# No waiver hides a value that the running code may reject, but neither a pull request nor a rollback fails for it.
 git switch --quiet --create retyped main
 sed -i s/integer/string/ .cache.json && sed -i 's/size: .*/size: large/' {base,staging}/cache.yaml
-flags schema.incompatible 1
+commit
+says 0 '[schema.incompatible]' configsync validate --strict --rev HEAD --base main
+git commit --quiet --amend -m 'Intended [allow-prune]'
+says 1 '[schema.incompatible]' configsync plan --base main
 says 0 '[schema.incompatible]' configsync rollback HEAD
 says 0 'size: 2' cat staging/cache.yaml
 

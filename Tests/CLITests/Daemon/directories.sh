@@ -9,7 +9,7 @@ says 0 'created  .github/workflows/configsync-teams-a.yaml' configsync init --pa
 includes=$(cat .gitlab-ci.yml)
 says 0 'kept     .ci/configsync.pin' configsync init --path teams/b
 holds .gitlab-ci.yml "$includes"
-grep -qF 'configsync validate --path teams/b --rev HEAD' .gitlab/configsync-teams-b.yml
+grep -qF 'configsync validate --path teams/b --strict --rev HEAD' .gitlab/configsync-teams-b.yml
 grep -qF 'configsync comment --topic teams-b' .gitea/workflows/configsync-teams-b.yaml
 says 0 '3 passed' configsync test --path teams/a
 # Policies would slow down each command.

@@ -38,8 +38,9 @@ struct WorkingTreeEvidence {
     guard own.keySpace == nil, let merged = commit(in: "MERGE_HEAD") else { return own }
     // A merge adds nothing that one of its parents has. That branch has answered for it, perhaps with a waiver.
     var other = verdict(on: tree, after: try DirectoryHistory(of: repository).nearest(to: merged))
+    let errors = other.diagnostics.filter { $0.severity == .error }
     let shared = own.diagnostics.filter {
-      $0.severity == .error && other.diagnostics.contains(where: $0.isSameProblem)
+      $0.severity == .error && errors.contains(where: $0.isSameProblem)
     }
     other.diagnostics = own.diagnostics.filter { $0.severity != .error || shared.contains($0) }
     other.keySpace = shared.isEmpty ? compileValues(tree, cache: cache).keySpace : nil

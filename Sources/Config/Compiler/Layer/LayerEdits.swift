@@ -14,34 +14,44 @@ struct LayerEdits {
     /// The values by their dotted names, in any spelling.
     let added: [String: [UInt8]]
     let removed: [String: [UInt8]]
-    /// For each added or removed setting, the last one before it that stays; empty at the start of the file.
-    let predecessors: [String: String]
+    /// The removed settings in whose place the same commit has put another.
+    private(set) var replaced: Set<String> = []
 
-    /// - Parameter after: nil if the file is deleted.
-    init(name: String, hasDefaults: Bool, before: [ConfigValue], after: [ConfigValue]?) {
-      let lists = [before, after ?? []].map { documents in
+    /// - Parameters:
+    ///   - between: the versions of the refused commits in between, oldest first.
+    ///   - after: nil if the file is deleted.
+    init(
+      name: String, hasDefaults: Bool, before: [ConfigValue], between: [[ConfigValue]],
+      after: [ConfigValue]?
+    ) {
+      let versions = ([before] + between + [after ?? []]).map { documents in
         documents.flatMap { SpringProperties.all(in: $0) }.map {
           (identity(of: $0.key), $0.value.canonicalJSON(nulls: .kept))
         }
       }
-      let (old, new) = (Dictionary(lists[0]) { $1 }, Dictionary(lists[1]) { $1 })
-      var found: [String: String] = [:]
-      for list in lists {
-        var last = ""
-        for (setting, _) in list {
-          if old[setting] != nil, new[setting] != nil {
-            last = setting
-          } else {
-            found[setting] = last
-          }
-        }
-      }
-      predecessors = found
+      let old = Dictionary(versions[0]) { $1 }
+      let new = Dictionary(versions[versions.count - 1]) { $1 }
       self.name = name
       self.hasDefaults = hasDefaults
       isDeleted = after == nil
       added = new.filter { old[$0.key] == nil }
       removed = old.filter { new[$0.key] == nil }
+      let names = versions.map { version in version.map { $0.0 } }
+      for (earlier, later) in zip(names, names.dropFirst()) {
+        let taken = Set(Self.places(of: later, missingFrom: earlier).values)
+        replaced.formUnion(
+          Self.places(of: earlier, missingFrom: later).filter { taken.contains($0.value) }.keys)
+      }
+    }
+
+    /// Returns the settings that another version lacks, each with the last one before it that both have.
+    private static func places(of names: [String], missingFrom other: [String]) -> [String: String]
+    {
+      let common = Set(other)
+      var last = ""
+      return names.reduce(into: [:]) { found, name in
+        if common.contains(name) { last = name } else { found[name] = last }
+      }
     }
   }
 
@@ -56,12 +66,11 @@ struct LayerEdits {
     func isPart(_ other: String) -> Bool { other == own || other.hasPrefix(own + ".") }
     let defaults = files.filter(\.hasDefaults)
     if defaults.contains(where: { $0.added.keys.contains(where: isPart) }) { return true }
+    if !origin.added.isEmpty, origin.replaced.contains(where: isPart) { return true }
     let candidates = (origin.isDeleted ? defaults : [origin]).flatMap(\.added)
     let values = Set(origin.removed.filter { isPart($0.key) }.values)
-    let places = Set(origin.removed.keys.filter(isPart).map { origin.predecessors[$0] })
     return candidates.contains { candidate in
       values.contains(candidate.value)
-        || origin.added[candidate.key] != nil && places.contains(origin.predecessors[candidate.key])
         || files.contains {
           $0.name != name && $0.added[candidate.key] != nil
             && $0.removed.keys.contains(where: isPart)

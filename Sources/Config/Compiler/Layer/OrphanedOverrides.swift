@@ -9,12 +9,15 @@ struct OrphanedOverrides {
 
   private let old: Side
   private let new: Side
+  private let between: [SourceTree]
 
+  /// - Parameter between: the files of the refused commits in between, oldest first.
   init(
-    from before: (tree: SourceTree, settings: Settings),
+    from before: (tree: SourceTree, settings: Settings), over between: [SourceTree] = [],
     to after: (tree: SourceTree, settings: Settings),
     cache: CompileCache
   ) {
+    self.between = between
     // A cache keeps one version of each file, so the old tree would evict the new one's.
     old = Side(of: before.tree, settings: before.settings, cache: CompileCache())
     new = Side(of: after.tree, settings: after.settings, cache: cache)
@@ -56,6 +59,10 @@ struct OrphanedOverrides {
       return LayerEdits.File(
         name: name, hasDefaults: stacks.hasDefaults(in: name),
         before: old.values(in: difference.old),
+        // A version with a syntax error has no values.
+        between: between.map { old.values(in: $0.file(at: difference.path)) }.filter {
+          !$0.isEmpty
+        },
         after: difference.new.map(new.values))
     }
   }

@@ -13,12 +13,15 @@ struct AddedMistakes {
   let changes: [KeySpaceDiff.Change]
   private let old: Side
   private let new: Side
+  /// The commits that were refused in between, newest first.
+  private let carried: [CarriedCommit]
   private let only: KeyFilter
   private let cache: CompileCache
 
   init(from old: Side, to new: Side, for only: KeyFilter, cache: CompileCache) {
     self.old = old.restricted(to: only, cache: cache)
     self.new = new.restricted(to: only, cache: cache)
+    carried = old.carried
     self.only = only
     self.cache = cache
     changes = KeySpaceDiff(from: self.old.keySpace, to: self.new.keySpace).changes
@@ -104,7 +107,8 @@ struct AddedMistakes {
     let lost = LostLayers(in: values, cache: cache).mistakes(among: files)
     return lost
       + OrphanedOverrides(
-        from: (old.tree, old.settings), to: (new.tree, new.settings), cache: cache
+        from: (old.tree, old.settings), over: carried.reversed().map(\.tree),
+        to: (new.tree, new.settings), cache: cache
       )
       .warnings(besides: Set((emptied + lost).map(\.span.file)), findsMistakes: true)
   }
