@@ -16,8 +16,10 @@ struct MarkTests {
     SourceReconciler(source: source, target: target, clock: fixedClock())
   }
 
-  private func commit(_ values: String, settings: String = "") {
-    source.change { _ = $0.commit(["a.yaml": values, "configsync.yaml": Self.header + settings]) }
+  private func commit(_ values: String, settings: String = "", titled title: String = "s") {
+    source.change {
+      _ = $0.commit(["a.yaml": values, "configsync.yaml": Self.header + settings], title)
+    }
   }
 
   @discardableResult
@@ -203,7 +205,9 @@ struct MarkTests {
         name in
         "\(name): \(values.randomElement(using: &random) ?? "")\n"
       }
-      commit(lines.joined(), settings: "nulls: keep\nfiles: [{match: a.yaml, lists: indexed}]\n")
+      commit(
+        lines.joined(), settings: "nulls: keep\nfiles: [{match: a.yaml, lists: indexed}]\n",
+        titled: "Change types [allow-ambiguous]")
       #expect(try await daemon.run(options).applied == 1)
       let before: Int64 = target.revision
       _ = try await start().run(ReconcileOptions())
