@@ -27,13 +27,23 @@ struct LayerEditsTests {
     #expect(Set(found.map { [$0].summary }) == [expected])
   }
 
-  @Test(arguments: [("port: 80", false), ("{port: 80, zone: a}", true)])
-  func onlyTheSameCommitReplacesADefault(between: String, isReplaced: Bool) {
-    let versions = ["{port: 80, timeout: 5}", between, "{port: 80, zone: a}"].map {
-      [readYAML(Array($0.utf8), named: "a.yaml").value].compactMap(\.self)
+  @Test(arguments: [
+    (["base/a.yaml": "port: 80"], ["base/a.yaml": "{port: 80, zone: a}"], false),
+    (["base/a.yaml": "port: 80"], ["base/b.yaml": "timeout: 6"], false),
+    (["base/a.yaml": "{port: 80, zone: a}"], ["base/b.yaml": "k: 1"], true),
+    (["base/a.yaml": "{port: 80, zone: ["], ["base/a.yaml": "{port: 80, zone: a}"], true),
+  ])
+  func onlyTheSameCommitGivesADefaultASuccessor(
+    first: [String: String], second: [String: String], isMistake: Bool
+  ) throws {
+    let start = ["base/a.yaml": "{port: 80, timeout: 5}", "prod/a.yaml": "timeout: 60"]
+    let trees = [[:], first, first.merging(second) { $1 }].map { edits in
+      configuredTree(settings: "layers: {prod: [base]}", files: start.merging(edits) { $1 })
     }
-    let file = LayerEdits.File(
-      name: "a", hasDefaults: true, before: versions[0], between: [versions[1]], after: versions[2])
-    #expect(LayerEdits([file]).hasSuccessor(of: "timeout", removedFrom: "a") == isReplaced)
+    let settings = try #require(readSettings(trees[0]))
+    let found = OrphanedOverrides(
+      from: (trees[0], settings), over: [trees[1]], to: (trees[2], settings), cache: CompileCache()
+    ).warnings(besides: [], findsMistakes: true)
+    #expect(found.map { $0.mistake != nil } == [isMistake])
   }
 }

@@ -40,31 +40,41 @@ struct OrphanedOverrides {
     guard !shrunk.isEmpty else { return [] }
     let oldStacks: LayerStacks = old.stacks()
     let newStacks: LayerStacks = new.stacks()
-    let edits = findsMistakes ? LayerEdits(edits(in: newStacks)) : LayerEdits([])
+    let commits = findsMistakes ? edits(in: newStacks) : []
     let found: [Diagnostic] = shrunk.flatMap { name, defaults in
       oldStacks.files(above: name).flatMap { override in
         warnings(
           in: override, over: defaults, named: name, remaining: newStacks.files(below: override)
-        ) { edits.hasSuccessor(of: $0, removedFrom: name) }
+        ) { orphan in commits.contains { $0.hasSuccessor(of: orphan, removedFrom: name) } }
       }
     }
     return Array(found.uniqueByPlace().prefix(CompilerLimits.diagnosticsPerFile))
   }
 
-  private func edits(in stacks: LayerStacks) -> [LayerEdits.File] {
-    new.tree.differences(from: old.tree).compactMap { difference in
+  /// Returns the edits of each commit. Those of different commits are unrelated, even if they go live together.
+  private func edits(in stacks: LayerStacks) -> [LayerEdits] {
+    var commits: [[LayerEdits.File]] = Array(repeating: [], count: between.count + 1)
+    for difference in new.tree.differences(from: old.tree) {
       guard
         let name = new.layerName(ofPath: difference.path) ?? old.layerName(ofPath: difference.path)
-      else { return nil }
-      return LayerEdits.File(
-        name: name, hasDefaults: stacks.hasDefaults(in: name),
-        before: old.values(in: difference.old),
-        // A version with a syntax error has no values.
-        between: between.map { old.values(in: $0.file(at: difference.path)) }.filter {
-          !$0.isEmpty
-        },
-        after: difference.new.map(new.values))
+      else { continue }
+      var before = old.values(in: difference.old)
+      var last = difference.old
+      for (index, tree) in (between + [new.tree]).enumerated() {
+        let file = tree.file(at: difference.path)
+        guard !TreeChange.isSame(file, last) else { continue }
+        let isLatest = TreeChange.isSame(file, difference.new)
+        let after = file.map { (isLatest ? new : old).values(in: $0) }
+        // A version with a syntax error has no values, so its edits count for the commit that fixes it.
+        if after?.isEmpty == true, !isLatest { continue }
+        commits[index].append(
+          LayerEdits.File(
+            name: name, hasDefaults: stacks.hasDefaults(in: name), before: before, after: after))
+        before = after ?? []
+        last = file
+      }
     }
+    return commits.map { LayerEdits($0) }
   }
 
   private func losesNames(_ before: FileOutline, in after: FileOutline?) -> Bool {
