@@ -88,10 +88,11 @@ struct MergeMethods: Sendable {
     }
     let isRevert: Bool =
       commits.allSatisfy(\.claimsRevert) || request.title.map(CommitFacts.isRevertTitle) == true
-    let word: String? =
-      error.code.waiver?.tag
-      ?? (isRevert && (only?.title ?? request.title).map(CommitFacts.isRevertTitle) != true
-        ? "Revert" : nil)
+    // A rollback needs no waiver, except to declassify a secret.
+    let lacksClaim =
+      isRevert && error.code != .secretDeclassified
+      && (only?.title ?? request.title).map(CommitFacts.isRevertTitle) != true
+    let word = lacksClaim ? "Revert" : error.code.waiver?.tag
     if let word, only != nil { return found + [.subject(word, error)] }
     if let word { return found + [.title(word, request.title == nil ? nil : error)] }
     // A revert that its author may not make doesn't pass the refused commits before it.
