@@ -25,6 +25,7 @@ package struct EtcdRecordStore: RecordStore {
 extension ClientFilteredRange {
   package init(_ query: RecordQuery) {
     self.init(query.span)
+    revision = query.revision ?? 0
     limit = query.limit ?? 0
     isKeysOnly = query.content == .keys
     order =
@@ -41,7 +42,9 @@ extension ClientFilteredRange {
 
 extension RecordPage {
   package init(_ result: ClientRangeResult) {
-    self.init(records: result.items.map(StoredRecord.init), count: Int(result.count))
+    self.init(
+      records: result.items.map(StoredRecord.init), count: Int(result.count),
+      revision: result.revision)
   }
 }
 

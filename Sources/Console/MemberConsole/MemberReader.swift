@@ -37,13 +37,14 @@ struct MemberReader: StoreReader {
     range.modBounds.minimum = query.minModRevision.map { Revision($0) }
     range.modBounds.maximum = query.maxModRevision.map { Revision($0) }
     range.createBounds.maximum = query.maxCreateRevision.map { Revision($0) }
-    let found: RangeResult = try view.range(range)
+    range.revision = query.revision.map { Revision($0) }
+    let found = try translating { try view.range(range) }
     let records: [StoredRecord] = found.items.map { item in
       StoredRecord(
         key: item.key.bytes, value: item.value, createRevision: item.createRevision.rawValue,
         modRevision: item.modRevision.rawValue)
     }
-    return RecordPage(records: records, count: found.count)
+    return RecordPage(records: records, count: found.count, revision: revision)
   }
 
   func count(in span: KeySpan, at revision: Int64) throws -> Int {

@@ -80,7 +80,10 @@ extension ClusterSession {
     isDenial = { ($0 as? ClientError)?.cause == .permissionDenied }
     latestRevision = { try await client.range(.key(Array(ReservedKeys.sources.utf8))).revision }
     secondsSinceRenewal = { try await client.secondsSinceRenewal(ofLease: $0) }
-    isTransient = { ($0 as? ClientError).map { $0.kind != .refused } ?? false }
+    // A compaction can overtake the snapshot of one poll.
+    isTransient = {
+      ($0 as? ClientError).map { $0.kind != .refused || $0.cause == .compacted } ?? false
+    }
   }
 
   /// Returns the errors that are not the cluster's as values, so that closing the client doesn't reword them.

@@ -46,11 +46,7 @@ struct ClusterPoll: Sendable {
     if revision == nil || revision != reading.revision || count == Self.thoroughPoll || hasCheckout
     {
       reading = Reading(revision: revision, prefix: try await wait.prefix?())
-      for status in try await statuses(in: session.records) {
-        if let report = try await report(of: status, under: reading.prefix, in: session.records) {
-          reading.reports.append(report)
-        }
-      }
+      reading.reports = try await reports(under: reading.prefix, in: session.records)
     }
     for index in reading.reports.indices
     where !wait.progress.isQuiet && !reading.reports.contains(where: \.hasSeenCommit) {
@@ -60,8 +56,21 @@ struct ClusterPoll: Sendable {
     last = reading
   }
 
-  private func statuses(in records: RecordReader) async throws -> [SourceStatus] {
+  private mutating func reports(under prefix: String?, in latest: RecordReader) async throws
+    -> [SourceReport]
+  {
     guard CommitWait.mayBeCommit(wait.commit) else { return [] }
+    let records = try await latest.snapshot(of: names?.first)
+    var found: [SourceReport] = []
+    for status in try await statuses(in: records) {
+      if let report = try await report(of: status, under: prefix, in: records) {
+        found.append(report)
+      }
+    }
+    return found
+  }
+
+  private func statuses(in records: RecordReader) async throws -> [SourceStatus] {
     guard let names else { return try await records.plainStatuses() }
     var found: [SourceStatus] = []
     for name in names { found += try await records.status(of: name).map { [$0] } ?? [] }
@@ -80,12 +89,6 @@ struct ClusterPoll: Sendable {
     let evidence: CommitEvidence = try await records.evidence(
       of: checkout?.head?.text ?? wait.commit, in: status,
       searching: after.map(RecordReader.CarrierSearch.after) ?? .recent)
-    // The first commit has arrived between the two reads. Without a head, the status lacks the source's filter.
-    if status.head == nil, evidence.entry != nil,
-      let current: SourceStatus = try await records.status(of: status.name), current.head != nil
-    {
-      return try await self.report(of: current, under: prefix, in: records)
-    }
     searched[status.name] = evidence.entry.map { $0.revision - 1 } ?? status.head?.revision
     var report = SourceReport(
       evidence, under: prefix,

@@ -17,13 +17,14 @@ extension RecordReader {
   )
     async throws -> SourceOutcome
   {
-    guard let status: SourceStatus = try await status(of: source) else { return .unseen }
-    return SourceOutcome(try await evidence(of: prefix, in: status, searching: search))
+    let records = try await snapshot(of: source)
+    guard let status = try await records.status(of: source) else { return .unseen }
+    return SourceOutcome(try await records.evidence(of: prefix, in: status, searching: search))
   }
 
   /// Reads a source's records about the commit whose ID begins with `prefix`.
   ///
-  /// - Parameter status: must be read first, since a commit leaves a rollout or the progress record only once it has its own.
+  /// - Parameter status: must come from the same snapshot.
   /// - Complexity: a few requests, and two more for each later rollback or force push.
   package func evidence(of prefix: String, in status: SourceStatus, searching search: CarrierSearch)
     async throws -> CommitEvidence

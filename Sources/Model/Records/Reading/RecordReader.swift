@@ -3,8 +3,8 @@ import StoreModel
 
 /// The reader of the records that reconcilers and operators write about sources.
 ///
-/// It reads by key or by page, so the bytes transferred do not grow with the length of the history. Its
-/// requests do not share a snapshot: a later one may see a later revision.
+/// It reads by key or by page, so the bytes transferred do not grow with the length of the history. Unless it
+/// comes from `snapshot(of:)`, a later request may see a later revision.
 package struct RecordReader: Sendable {
   let store: any RecordStore
   let reportCorrupt: @Sendable (_ key: String) -> Void

@@ -22,6 +22,8 @@ public struct RecordQuery: Hashable, Sendable {
   package var minModRevision: Int64?
   package var maxModRevision: Int64?
   package var maxCreateRevision: Int64?
+  /// The revision as of which to read; nil for the latest.
+  package var revision: Int64?
 
   package init(key: String) { span = KeySpan(key: Array(key.utf8)) }
 
@@ -65,10 +67,13 @@ public struct RecordPage: Sendable {
   package var records: [StoredRecord]
   /// The number of keys in the range, regardless of the query's limit and bounds.
   package var count: Int
+  /// The store's latest revision; nil if it can't be read as of an earlier one.
+  package let revision: Int64?
 
-  package init(records: [StoredRecord], count: Int) {
+  package init(records: [StoredRecord], count: Int, revision: Int64? = nil) {
     self.records = records
     self.count = count
+    self.revision = revision
   }
 }
 
