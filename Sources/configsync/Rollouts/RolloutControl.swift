@@ -84,11 +84,12 @@ struct RolloutControl: Sendable {
     if try await !control.abort(commit, of: source, by: by, reason: reason) {
       switch try await outcome(of: commit) {
       // A queued commit may be staged at any moment, which a rejection allows for.
-      case .queued, .staged, .liveAlready:
+      case .queued, .staged:
         guard try await control.reject(commit, of: source, by: by, reason: reason) else {
           return change("abort", commit, "rejected \(commit.short) before its rollout started")
         }
-      default:
+      case .unseen, .waiting, .live, .refused, .rolloutFailed, .skipped, .rolledBack, .removed,
+        .stopped, .unknown:
         guard try await control.finishAbort(of: commit, in: source) else {
           throw try await refusal(of: commit, "is not staged")
         }
@@ -188,7 +189,7 @@ struct RolloutControl: Sendable {
       case .rolledBack(_, _, nil): "it was undone by an emergency rollback"
       case .rolledBack: "it was rolled back"
       case .removed: "it was removed when the branch was rewritten"
-      case .unseen, .waiting, .liveAlready: "it is not part of a rollout of source \(source)"
+      case .unseen, .waiting: "it is not part of a rollout of source \(source)"
       }
     return CommandFailure(.no, printableLine("commit \(commit.short) \(fact): \(state)"))
   }

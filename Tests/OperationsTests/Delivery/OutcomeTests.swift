@@ -32,11 +32,11 @@ import Testing
     /// Nil while the wait continues.
     var exitCode: Int? {
       switch self {
-      case .overwritten, .revertOfWaitingCommit, .revertOfSkippedCommit, .rolledBackAndRestored,
+      case .overwritten, .revertOfSkippedCommit, .rolledBackAndRestored,
         .partlyRolledBackElsewhere, .falselyClaimedRevert, .changesNoKey:
         0
       case .skipped, .revertedBeforeLive, .overriddenOnItsBranch, .rolledBack, .partlyRolledBack: 1
-      case .suspended: nil
+      case .suspended, .revertOfWaitingCommit: nil
       }
     }
   }

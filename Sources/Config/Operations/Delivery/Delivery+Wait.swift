@@ -17,7 +17,7 @@ extension Delivery {
       progress: WaitProgress(tell: tell))
     wait.awaited = sources
     wait.halts = [.stopped, .suspended, .frozen]
-    wait.followsRollouts = waiting == .untilLive
+    wait.goal = waiting == .untilLive ? .live : .staged
     return wait
   }
 
@@ -66,7 +66,7 @@ extension SourceReport {
       return "not live yet: \(reason). See 'configsync status'"
     }
     return switch outcome {
-    case .live(let revision), .liveAlready(let revision): "applied as revision \(revision)"
+    case .live(let revision): "applied as revision \(revision)"
     case .staged: "not live yet: the change is being rolled out to canaries; " + advice
     case .queued: "not live yet: the change waits behind another commit's rollout; " + advice
     case .unseen, .waiting: "not live yet: " + advice

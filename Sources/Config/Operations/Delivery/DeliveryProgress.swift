@@ -59,7 +59,8 @@ package struct DeliveryProgress {
         + "were not live recently or were rolled back themselves. To apply it now, \(skip)"
     case .refused, .rolloutFailed:
       return "not live: 'configsync show \(name)' says why it is refused or held"
-    default: return "\(summary). If it has to bake, \(skip)"
+    case .unseen, .waiting, .live, .skipped, .rolledBack, .removed, .stopped, .unknown:
+      return "\(summary). If it has to bake, \(skip)"
     }
   }
 

@@ -83,6 +83,10 @@ package struct StoredSource: Sendable {
     if let wanted: KeySpace = decision.keys, let store,
       let current: SourceStatus = try await records.status(of: status.name)
     {
+      let origin = try await store.origin()
+      guard current.afterRestore(in: origin, now: 0).restore?.holdsConsumers != true else {
+        return .doubted("services keep their values until the restored source has caught up")
+      }
       let keys: [ConfigPath] = decision.hasLiveCommit ? decision.ownKeys : wanted.items.map(\.key)
       var check = LiveCheck(of: keys, in: wanted, for: current)
       check.trustsSecrets = true

@@ -142,7 +142,7 @@ extension SourceOutcome {
     case .refused: "was rejected or refused"
     case .rolloutFailed: "failed its rollout"
     case .rolledBack: "was rolled back"
-    case .unseen, .waiting, .queued, .staged, .live, .liveAlready, .skipped, .removed, .stopped,
+    case .unseen, .waiting, .queued, .staged, .live, .skipped, .removed, .stopped,
       .unknown:
       nil
     }

@@ -57,11 +57,23 @@ extension RollbackDelivery {
         DeliveryOutcome(live: Self.summary(ofRestoredValuesWith: report?.outcome), revision: nil)
       }
     }
+    if let source, let report, report.hasSeenCommit, report.outcome.isPending,
+      let files = unchangedFiles(by: decision), report.status.liveFiles == files
+    {
+      return try await verified(decision, in: source, at: nil) {
+        DeliveryOutcome(live: $0.summary(appliedAt: nil), revision: nil)
+      }
+    }
     // A released script may run in a terminal, and keeps its exit code.
     let fails: Bool = delivery.waiting == .untilLive || waits && !delivery.route.namesRemote
     return DeliveryOutcome(
       summary(of: decision, with: report, progress: progress),
       failure: !fails ? nil : source == nil ? .unknown : failure ?? .refused)
+  }
+
+  /// Returns the live files if the rollback leaves them as they are, because it only undoes commits that are not live.
+  private func unchangedFiles(by decision: Decision) -> LiveFiles? {
+    decision.preview.changesNothing && decision.hasLiveCommit ? source?.liveFiles : nil
   }
 
   private var waits: Bool {
@@ -92,6 +104,7 @@ extension RollbackDelivery {
       }
       var wait: CommitWait = delivery.wait(for: commit, in: [own], of: repository, until: deadline)
       wait.halts = [.stopped]
+      if let files = unchangedFiles(by: decision) { wait.goal = .seen(on: files) }
       let result: WaitResult = try await wait.run()
       return (result.scope.covered.first, result.obstacle?.failure)
     } catch {

@@ -10,6 +10,15 @@ package struct CommitWait: Sendable {
   /// Returns the prefix that limits the question; nil if it names no keys yet.
   package typealias Prefix = @Sendable () async throws -> String?
 
+  /// The progress after which a commit that is not live is waited for no longer.
+  enum Goal: Equatable {
+    case live
+    /// The commit is staged or queued.
+    case staged
+    /// The reconciler has seen the commit, and these files are still live.
+    case seen(on: LiveFiles)
+  }
+
   private enum ClusterState {
     case silent
     case read(ClusterPoll.Reading)
@@ -44,8 +53,7 @@ package struct CommitWait: Sendable {
   var awaited: [ReachedSource]?
   /// The states of a source that end the wait for a commit that they hold.
   var halts: [StateRecord.Kind] = []
-  /// False if the wait ends as soon as the commit is staged or queued.
-  var followsRollouts: Bool = true
+  var goal: Goal = .live
   /// Polls are timed in whole seconds, so only one after this time has surely begun after the command.
   private let startTime: String = timestamp(secondsSince1970: ReconcilerClock.system.now() + 1)
 
@@ -125,10 +133,12 @@ package struct CommitWait: Sendable {
 
   /// Returns true if a covered source ends the wait without the commit.
   func isBlocked(by report: SourceReport) -> Bool {
-    switch report.outcome {
-    case .live, .liveAlready: false
-    case .unseen, .waiting: report.state(among: halts) != nil
-    case .staged, .queued: !followsRollouts
+    let isSeenEnough = report.status.liveFiles.map(Goal.seen) == goal
+    return switch report.outcome {
+    case .live: false
+    case .unseen: report.state(among: halts) != nil
+    case .waiting: report.state(among: halts) != nil || isSeenEnough
+    case .staged, .queued: goal == .staged || isSeenEnough
     case .refused, .rolloutFailed, .skipped, .rolledBack, .removed, .stopped, .unknown: true
     }
   }

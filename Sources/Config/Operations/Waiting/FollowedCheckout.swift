@@ -28,7 +28,7 @@ struct FollowedCheckout {
         case .refused, .rolloutFailed, .staged, .queued, .rolledBack(_, _, nil):
           report.reason = report.explanation(for: head.text, called: subject)
         case .live where isServed: break
-        default:
+        case .live, .unseen, .waiting, .skipped, .rolledBack, .removed, .stopped, .unknown:
           report.outcome = .waiting
           report.reason =
             "'configsync dev' does not serve \(subject) yet"

@@ -25,7 +25,7 @@ extension SourceReport {
     let noun: String = subject ?? "the commit \(short)"
     func isOwn(_ id: CommitID) -> Bool { id.text.hasPrefix(commit.lowercased()) }
     switch outcome {
-    case .live, .liveAlready: return "\(name) is live"
+    case .live: return "\(name) is live"
     case .unseen, .waiting:
       return "the store has not reached \(name)" + (obstacles.map { ": " + $0 } ?? "")
     case .staged(let rollout):

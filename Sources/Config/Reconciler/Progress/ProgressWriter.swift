@@ -79,12 +79,6 @@ struct ProgressWriter {
     let facts: CommitFacts = try await inputs.source.facts(of: commit)
     var entry = SourceProgress.WaitingCommit(facts)
     entry.reach = await inputs.reach(of: facts, after: live.commit)
-    if let keys: KeySpace = try await reader.state(of: live)?.keys,
-      let edits = await inputs.changes(of: facts, after: live.commit)?.edits(given: keys),
-      !edits.isEmpty
-    {
-      entry.isLiveAlready = edits.allSatisfy { $0.edit.isPresent(inAnyOf: [keys.part(at: $0.key)]) }
-    }
     return entry
   }
 

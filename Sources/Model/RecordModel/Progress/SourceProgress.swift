@@ -10,8 +10,6 @@ package struct SourceProgress: Hashable, Sendable, Codable {
     /// True if the commit doesn't concern the source, which has a filter.
     package var isUnrelated: Bool = false
     package var isRefused: Bool = false
-    /// True if the commit changes keys of the source, and all its values are live, as for the revert of a waiting commit.
-    package var isLiveAlready: Bool = false
 
     package init(_ facts: CommitFacts) {
       var brief: CommitFacts = facts

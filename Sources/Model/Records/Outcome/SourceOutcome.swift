@@ -12,8 +12,6 @@ package enum SourceOutcome: Hashable, Sendable {
   case staged(RolloutStatus)
   /// All values of the commit have gone live. Later commits may have overwritten them.
   case live(revision: Int64)
-  /// The commit waits, but its values are live, as for the revert of another waiting commit.
-  case liveAlready(revision: Int64)
   /// The commit failed validation, or an operator rejected it.
   case refused
   case rolloutFailed(RolloutStatus)
@@ -38,10 +36,7 @@ package enum SourceOutcome: Hashable, Sendable {
 
   /// The revision from which the commit's values were live; nil unless a wait may succeed.
   package var liveRevision: Int64? {
-    switch self {
-    case .live(let revision), .liveAlready(let revision): revision
-    default: nil
-    }
+    if case .live(let revision) = self { revision } else { nil }
   }
 
   /// The revision that has the commit, whatever became of its values; nil if there is none.
@@ -50,7 +45,7 @@ package enum SourceOutcome: Hashable, Sendable {
     case .live(let revision), .skipped(let revision, _), .rolledBack(let revision, _, _),
       .removed(let revision), .stopped(let revision, _), .unknown(let revision):
       revision
-    case .unseen, .waiting, .queued, .staged, .liveAlready, .refused, .rolloutFailed: nil
+    case .unseen, .waiting, .queued, .staged, .refused, .rolloutFailed: nil
     }
   }
 
@@ -58,7 +53,7 @@ package enum SourceOutcome: Hashable, Sendable {
   package var isPending: Bool {
     switch self {
     case .unseen, .waiting, .queued, .staged: true
-    default: false
+    case .live, .refused, .rolloutFailed, .skipped, .rolledBack, .removed, .stopped, .unknown: false
     }
   }
 
@@ -122,9 +117,6 @@ package enum SourceOutcome: Hashable, Sendable {
       || (staged ?? .queued) == .queued && evidence.isRejected
     {
       return .refused
-    }
-    if evidence.waiting?.isLiveAlready == true {
-      return .liveAlready(revision: status.liveRevision)
     }
     if let staged { return staged }
     if evidence.outside?.isReached == true { return .live(revision: status.liveRevision) }

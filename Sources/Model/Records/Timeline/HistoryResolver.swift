@@ -79,7 +79,7 @@ package struct HistoryResolver {
       let outcome: SourceOutcome = try await records.outcome(of: commit, in: source)
       switch outcome {
       case .refused, .rolloutFailed, .staged, .queued: return outcome
-      default: continue
+      case .unseen, .waiting, .live, .skipped, .rolledBack, .removed, .stopped, .unknown: continue
       }
     }
     return .unseen
