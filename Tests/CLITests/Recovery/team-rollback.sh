@@ -40,7 +40,8 @@ echo '# draft' >>configsync.yaml && commit
 echo '# edit' >>configsync.yaml
 says 2 "the remote's branch 'main' does not contain" configsync rollback HEAD --push
 configsync suspend --reason incident >/dev/null
-configsync rollback "$bad" --push >"$work/output"
+code=0 && configsync rollback "$bad" --push >"$work/output" || code=$?
+same "$code" 1
 says 0 '0 added, 2 changed, 0 removed' cat "$work/output"
 says 0 "not live yet: run 'configsync resume --source acme" tail -n 1 "$work/output"
 same "$(origin rev-parse main^) $(origin branch --format='%(refname:short)')" "$tip main"

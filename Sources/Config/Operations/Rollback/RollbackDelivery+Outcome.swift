@@ -64,11 +64,20 @@ extension RollbackDelivery {
         DeliveryOutcome(live: $0.summary(appliedAt: nil), revision: nil)
       }
     }
-    // A released script may run in a terminal, and keeps its exit code.
-    let fails: Bool = delivery.waiting == .untilLive || waits && !delivery.route.namesRemote
+    var fails = delivery.waiting == .untilLive || waits && !delivery.route.namesRemote
+    if case .published = location, isHeldUp(decision) { (fails, failure) = (true, .refused) }
     return DeliveryOutcome(
       summary(of: decision, with: report, progress: progress),
       failure: !fails ? nil : source == nil ? .unknown : failure ?? .refused)
+  }
+
+  /// Returns true if services keep the undone values until an operator acts.
+  private func isHeldUp(_ decision: Decision) -> Bool {
+    guard let source else { return false }
+    // The store has a backup's values then, which say nothing about those of services.
+    if source.restore?.holdsConsumers == true, source.state?.kind == .suspended { return true }
+    return !decision.preview.changesNothing
+      && (source.mode == .suspended || source.hasLostReconciler)
   }
 
   /// Returns the live files if the rollback leaves them as they are, because it only undoes commits that are not live.
