@@ -113,6 +113,8 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   package var reach: CommitReach?
   /// The commits that the revision has undone, fully or in part, among those that its messages name.
   package var reverts: [RevertedCommit]?
+  /// The rollbacks that the revision has taken back; nil if there are none, and in records of 0.16.0 and earlier.
+  package var cancels: [CancelledRollback]?
   /// For the first commit after a force push: the commits of all later revisions are no longer on the branch.
   package var discardsAfter: Int64?
   /// The latest earlier revision that may be a reversal, so that readers can skip those in between; 0 if there is none.
@@ -123,9 +125,9 @@ public struct CommitRecord: Hashable, Sendable, Codable {
   /// The override with which the revision was applied without a check of its reviews; nil if there was none.
   package var reviewOverride: Override?
 
-  /// True if the revision has undone or discarded an earlier commit.
+  /// True if the revision has undone, discarded or brought back an earlier commit.
   package var isReversal: Bool {
-    undoes?.isEmpty == false || reverts != nil || discardsAfter != nil
+    undoes?.isEmpty == false || reverts != nil || discardsAfter != nil || cancels != nil
   }
 
   public init(
@@ -198,7 +200,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
       secrets, changes, lineage, rollout, directory, provenance, delegated, baseRevision, files,
       undoes, includes, replayEnd, gapEnd, cluster, holdsConsumers, sourceDirectory, declaredPrefix,
       unmatched, released, changesScope, staged, unrelated, secretRepository, reach, reverts,
-      discardsAfter, previousReversal, reviews, reviewOverride
+      discardsAfter, previousReversal, reviews, reviewOverride, cancels
   }
 
   public init(from decoder: any Decoder) throws {
@@ -239,6 +241,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     cluster = try container.decodeIfPresent(String.self, forKey: .cluster)
     reach = try container.decodeIfPresent(CommitReach.self, forKey: .reach)
     reverts = try container.decodeIfPresent([RevertedCommit].self, forKey: .reverts)
+    cancels = try container.decodeIfPresent([CancelledRollback].self, forKey: .cancels)
     discardsAfter = try container.decodeIfPresent(Int64.self, forKey: .discardsAfter)
     previousReversal = try container.decodeIfPresent(Int64.self, forKey: .previousReversal)
     reviews = try container.decodeIfPresent([ReviewRecord].self, forKey: .reviews)
@@ -283,6 +286,7 @@ public struct CommitRecord: Hashable, Sendable, Codable {
     try container.encodeIfPresent(cluster, forKey: .cluster)
     try container.encodeIfPresent(reach, forKey: .reach)
     try container.encodeIfPresent(reverts, forKey: .reverts)
+    try container.encodeIfPresent(cancels, forKey: .cancels)
     try container.encodeIfPresent(discardsAfter, forKey: .discardsAfter)
     try container.encodeIfPresent(previousReversal, forKey: .previousReversal)
     try container.encodeIfPresent(reviews, forKey: .reviews)

@@ -77,6 +77,22 @@ extension Deployment {
     return try await rollback.outcome(of: decision, after: handover)
   }
 
+  func rollBackInEmergency(_ commit: CommitID) async throws {
+    let store = production.store
+    let rollback = try await EmergencyRollback(
+      for: RollbackRequest(.undo(.commit(commit.text))),
+      of: production.source(sourceName(of: "production")),
+      reading: { store.items(under: $0, at: $1) })
+    _ = try await rollback.deliver(
+      to: store, by: "ola", reason: "outage", at: "2033-01-01T00:00:00Z")
+  }
+
+  func suspendProduction(_ isSuspended: Bool = true, isForced: Bool = false) async throws {
+    try await SourceOperator(production.store, clock: .system).setSuspended(
+      isSuspended, of: sourceName(of: "production"), by: "ola", reason: "incident",
+      isForced: isForced)
+  }
+
   /// - Parameter interruption: runs between the plan and the push.
   func edit(
     _ request: KeyRequest, isNarrowed: Bool = false, interruption: () async throws -> Void = {}

@@ -20,6 +20,10 @@ import Testing
     case revertOfSkippedCommit
     case rolledBack
     case rolledBackAndRestored
+    /// `resume --force` overrides an emergency rollback, after a later commit.
+    case resumedByForce
+    /// An emergency rollback gets its revert in Git, which is then reverted.
+    case emergencyAndSecondRevert
     /// A commit changes both environments, and only staging's part is reverted.
     case partlyRolledBack
     /// The same, with `--consumers /production/`.
@@ -33,7 +37,8 @@ import Testing
     var exitCode: Int? {
       switch self {
       case .overwritten, .revertOfSkippedCommit, .rolledBackAndRestored,
-        .partlyRolledBackElsewhere, .falselyClaimedRevert, .changesNoKey:
+        .partlyRolledBackElsewhere, .falselyClaimedRevert, .changesNoKey, .resumedByForce,
+        .emergencyAndSecondRevert:
         0
       case .skipped, .revertedBeforeLive, .overriddenOnItsBranch, .rolledBack, .partlyRolledBack: 1
       case .suspended, .revertOfWaitingCommit: nil
@@ -73,7 +78,7 @@ import Testing
   @Test(arguments: [Deployment.Layout.twoSources, .twoClusters])
   func anotherEnvironmentsSuspensionHoldsOnlyItsOwnCommits(layout: Deployment.Layout) async throws {
     let deployment = try await Deployment(layout)
-    try await suspendProduction(of: deployment)
+    try await deployment.suspendProduction()
     let staging: CommitID = try await deployment.ship(["staging/db"], "new")
     let both: CommitID = try await deployment.ship(["base/api"], "new")
     #expect(try await deployment.wait(for: staging))
@@ -86,14 +91,14 @@ import Testing
     let deployment = try await Deployment(layout)
     let git: GitFixture = deployment.git
     try await deployment.ship(["staging/db"], "colleague")
-    try await suspendProduction(of: deployment)
+    try await deployment.suspendProduction()
     try git.run("reset", "-q", "--hard", "HEAD~")
     try git.commit(["production/own.yaml": "a: new\n"], "Local")
     try git.run("pull", "-q", "--no-rebase", "--no-edit")
     try git.run("push", "-q")
     try await deployment.poll()
     #expect(try await !deployment.wait(for: deployment.remoteTip()))
-    try await suspendProduction(of: deployment, false)
+    try await deployment.suspendProduction(false)
     try await deployment.poll()
     #expect(try await deployment.wait(for: deployment.remoteTip()))
   }
@@ -168,12 +173,6 @@ import Testing
     }
   }
 
-  private func suspendProduction(of deployment: Deployment, _ isSuspended: Bool = true) async throws
-  {
-    _ = try await SourceOperator(deployment.production.store, clock: .system).setSuspended(
-      isSuspended, of: deployment.sourceName(of: "production"), by: "ola", reason: "incident")
-  }
-
   private func mergeOverriddenDefault(in deployment: Deployment) throws -> CommitID {
     let git: GitFixture = deployment.git
     try git.run("switch", "-qc", "topic")
@@ -197,7 +196,7 @@ import Testing
       return try deployment.remoteTip()
     }
     if [.revertOfWaitingCommit, .suspended].contains(story) {
-      try await suspendProduction(of: deployment)
+      try await deployment.suspendProduction()
     }
     if story == .overriddenOnItsBranch { return try mergeOverriddenDefault(in: deployment) }
     let isPartial: Bool = [.partlyRolledBack, .partlyRolledBackElsewhere].contains(story)
@@ -211,6 +210,15 @@ import Testing
     case .revertedBeforeLive, .rolledBack: try revert()
     case .revertOfWaitingCommit, .revertOfSkippedCommit: return try revert()
     case .rolledBackAndRestored:
+      try revert()
+      try await deployment.poll()
+      try revert()
+    case .resumedByForce:
+      try await deployment.ship(["production/other"], "later")
+      try await deployment.rollBackInEmergency(commit)
+      try await deployment.suspendProduction(false, isForced: true)
+    case .emergencyAndSecondRevert:
+      try await deployment.rollBackInEmergency(commit)
       try revert()
       try await deployment.poll()
       try revert()

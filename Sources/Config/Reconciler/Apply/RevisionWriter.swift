@@ -167,6 +167,7 @@ struct RevisionWriter {
     .list(in: publication, after: base)
     record.includes = included.isEmpty ? nil : included
     record.reverts = await revertedCommits(of: publication, carrying: included, publishing: desired)
+    await addCancellations(by: publication, publishing: desired, to: &record)
     record.reviews = inputs.reviews.provider?.cache.facts.records(for: record)
     record.reviewOverride = inputs.options.reviewOverride ?? publication.reviewOverride
   }

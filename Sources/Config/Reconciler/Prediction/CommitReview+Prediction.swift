@@ -74,22 +74,9 @@ extension CommitReview {
 
   /// Returns a key to which some changes bring back a value that was rolled back; nil without the store's records.
   package func keyThatReturns(in changes: [KeySpaceDiff.Change]) async throws -> ConfigPath? {
-    guard let history: LiveHistory = facts?.history(), !changes.isEmpty else { return nil }
-    var open: [ConfigPath: KeySpaceDiff.Change] = Dictionary(changes.map { ($0.key, $0) }) { $1 }
-    var found: ConfigPath?
-    try await history.forEachChange(
-      in: FileHistory(of: source, cache: cache), gap: .unknown
-    ) {
-      $0.mayChange { open[$0] != nil }
-    } visit: { revision in
-      // The last revision that took a value away decides whether it was rolled back.
-      for past in revision.keys where open[past.key].map({ $0.undoesPart(of: past) }) == true {
-        open[past.key] = nil
-        if revision.state?.isRollback == true { found = found ?? past.key }
-      }
-      return found == nil && !open.isEmpty
-    }
-    return found
+    try await facts?.history()?.rollbacks(
+      cancelledBy: changes, in: FileHistory(of: source, cache: cache)
+    ).first?.keys.first
   }
 
   /// Traces the errors of a backlog's last commit.
@@ -123,15 +110,5 @@ extension Backlog {
   /// The rejected commit that holds the last one; nil if that is not held.
   fileprivate var holder: CommitID? {
     commits.last?.errors?.first?.code == .rolloutHeld ? holds.all.first?.commit : nil
-  }
-}
-
-extension KeySpaceDiff.Change {
-  fileprivate func undoesPart(of earlier: KeySpaceDiff.Change) -> Bool {
-    let edit = ValueEdit(earlier)
-    return zip(
-      edit.statuses(in: old.map { ValuePart($0) }), edit.statuses(in: new.map { ValuePart($0) })
-    )
-    .contains { $0 != .undone && $1 == .undone }
   }
 }

@@ -71,6 +71,22 @@ extension RevisionWriter {
     return found.isEmpty ? nil : found
   }
 
+  /// Adds the rollbacks that a revert or `resume --force` takes back. Other commits stand for themselves.
+  func addCancellations(
+    by publication: Publication, publishing keys: KeySpace, to record: inout CommitRecord
+  ) async {
+    guard publication.claim != nil || store.actual.mode == .overridden,
+      let live = await store.compileLive()?.keySpace,
+      // A revision must not fail for its record.
+      let found = try? await store.history.rollbacks(
+        cancelledBy: KeySpaceDiff(from: live, to: keys).changes, in: inputs.files), !found.isEmpty
+    else { return }
+    let added = found.map {
+      CancelledRollback(revision: $0.revision, keys: KeyPatterns($0.keys.map(\.text)))
+    }
+    record.cancels = Array((added + (record.cancels ?? [])).prefix(CancelledRollback.limit))
+  }
+
   /// Returns the latest revision whose commit is an ancestor of one that doesn't follow the live commit.
   private func lastKeptState(by commit: CommitID) async -> (revision: Int64, commit: CommitID?) {
     let source: any ConfigSource = inputs.source.withoutFetching

@@ -11,6 +11,8 @@ extension CommitRecord {
     earlier = Array(previous.appliedRevisions.suffix(CommitRecord.earlierLimit))
     // The keys of a corrupt record are lost.
     let entries: [AuditEntry] = (try? previous.decoded())?.entries ?? []
+    // The same files bring the same values back.
+    cancels = entries.last?.applied?.cancels
     var kept: [ChangesRecord.Application] = []
     var bytes: Int = 0
     for entry in entries.suffix(CommitRecord.earlierLimit).reversed() {

@@ -50,9 +50,22 @@ package struct Reversals: Sendable {
       let restored: [Reversal] =
         revert.map { undoing($0, in: later, keys: nil) } ?? []
       let again = Set(restored.flatMap(\.keys))
-      let keys: [String] = found.keys.filter { !again.contains($0) }
+      let keys = found.keys.filter { !again.contains($0) && !isCancelled($0, of: later) }
       guard !keys.isEmpty, !restored.contains(where: \.isWhole) else { return nil }
-      return Reversal(commit: revert, keys: keys, isWhole: found.isWhole && again.isEmpty)
+      return Reversal(
+        commit: revert, keys: keys, isWhole: found.isWhole && again.isEmpty && keys == found.keys)
+    }
+  }
+
+  /// Returns true if a revision has brought back a key's value after a rollback, and has not been undone in turn.
+  private func isCancelled(_ key: String, of rollback: AuditEntry) -> Bool {
+    later(than: rollback).contains { entry in
+      guard let record = entry.applied,
+        record.cancels?.contains(where: {
+          $0.revision == rollback.revision && $0.keys.overlaps(key)
+        }) == true
+      else { return false }
+      return !undoing(record.facts.commit, in: entry, keys: nil).contains { $0.keys.contains(key) }
     }
   }
 
