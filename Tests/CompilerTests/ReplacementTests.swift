@@ -51,6 +51,14 @@ struct ReplacementTests {
     #expect(errors(in: found) == [row.code].compactMap(\.self))
   }
 
+  @Test(arguments: [("x,y", nil), ("-x", DiagnosticCode.valueType)], ["k: 1", "v: [b]"])
+  func springSplitsAStringIntoAList(row: (new: String, code: DiagnosticCode?), override: String) {
+    let found = diagnostics(
+      from: ["a.yaml": "v: [a]", "b.yaml": override], editing: ["b.yaml": "v: " + row.new],
+      under: "compose: [{key: a, files: [a.yaml, b.yaml], merge: spring}]")
+    #expect(errors(in: found) == [row.code].compactMap(\.self))
+  }
+
   @Test func aPlaceholderOfSpringMayReplaceAnyType() {
     let found = diagnostics(
       from: ["a.yaml": "v: false", "b.yaml": "k: 1"], editing: ["b.yaml": "v: ${V:true}"],

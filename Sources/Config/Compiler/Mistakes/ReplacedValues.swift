@@ -36,7 +36,9 @@ struct ReplacedValues {
       if written.isMap, case .sequence = values.new.keySpace.value(at: field)?.content {
         written.content = .sequence(written.members.map(\.value))
       }
-      for replacement in Replacement.all(in: written, namedAt: step.span, over: old) {
+      let isSpring = values.new.settings.springDocument(of: field) != nil
+      for replacement in Replacement.all(in: written, namedAt: step.span, over: old)
+      where !(isSpring && replacement.isSpringList) {
         found += [replacement.mistake(spelled: spelling(of: replacement.new))].compactMap(\.self)
       }
     }

@@ -77,6 +77,12 @@ struct Replacement {
     Array(member.key.utf8) + [0] + member.value.canonicalJSON(nulls: .kept)
   }
 
+  /// True for `a,b` in place of a list, which Spring splits at its commas.
+  var isSpringList: Bool {
+    guard case .string(let text) = new.content, case .sequence = old.content else { return false }
+    return !text.hasPrefix("-")
+  }
+
   /// Returns nil if the replacement is read as it looks.
   ///
   /// - Parameter spelling: the new value as its file has it; nil if that is unknown.

@@ -22,11 +22,12 @@ enum OverrideSlips {
   /// Returns the mistakes in a value that replaces an inherited one as a whole.
   static func find(
     in high: ConfigValue, namedAt keySpan: SourceSpan, over low: ConfigValue,
-    namedAt lowSpan: SourceSpan
+    namedAt lowSpan: SourceSpan, by convention: Composition.Convention? = nil
   )
     -> [Diagnostic]
   {
     Replacement.all(in: high, namedAt: keySpan, over: low).compactMap { replacement in
+      if convention == .spring, replacement.isSpringList { return nil }
       var mistake = replacement.mistake()
       mistake?.related = [.init(lowSpan, "inherited from here")]
       return mistake

@@ -89,7 +89,7 @@ struct SpringProperties {
     if let value: ConfigValue = high.value {
       if let inherited: ConfigValue = low.value {
         slips += OverrideSlips.find(
-          in: value, namedAt: high.keySpan, over: inherited, namedAt: low.keySpan)
+          in: value, namedAt: high.keySpan, over: inherited, namedAt: low.keySpan, by: .spring)
       }
       low.value = high.value
       low.keySpan = high.keySpan
