@@ -52,12 +52,15 @@ extension ConfigClient {
   ///
   /// - Parameter source: the source whose records decide; nil for all.
   /// - Throws: `HistoryResolver.Failure` if the store has no such point.
-  func revision(named name: String, of source: String? = nil, in clone: RepositoryOptions? = nil)
+  func revision(
+    named name: String, of source: String? = nil, meaning aspect: HistoryResolver.Aspect = .state,
+    in clone: RepositoryOptions? = nil
+  )
     async throws -> Int64
   {
     let point = HistoryPoint(name)
     try HistoryPoint.confirmIfAmbiguous(name)
-    let resolver = HistoryResolver(records: records(), source: source) {
+    let resolver = HistoryResolver(records: records(), source: source, meaning: aspect) {
       HistoryPoint.commit(named: $0, in: clone)
     }
     let revision: Int64 = try await resolver.revision(of: point)
@@ -116,7 +119,7 @@ extension ConfigClient {
   /// Returns the first revision of a range that starts at a point in history.
   func firstRevision(since name: String, of source: String? = nil) async throws -> Int64 {
     guard case .time(let time) = HistoryPoint(name) else {
-      return try await revision(named: name, of: source)
+      return try await revision(named: name, of: source, meaning: .change)
     }
     return (try await moment(at: time.seconds.lowerBound - 1, of: source).last ?? 0) + 1
   }

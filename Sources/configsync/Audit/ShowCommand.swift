@@ -184,7 +184,7 @@ struct ShowCommand: AsyncParsableCommand {
       }
     }
     do {
-      return try await client.revision(named: name, of: source, in: repository)
+      return try await client.revision(named: name, of: source, meaning: .change, in: repository)
     } catch let failure as HistoryResolver.Failure {
       guard case .notApplied(_, .unseen) = failure,
         let clone: GitRepository = try? repository.openNearest(),

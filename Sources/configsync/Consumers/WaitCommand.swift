@@ -184,7 +184,7 @@ struct WaitCommand: AsyncParsableCommand {
     do {
       var rollout: Adoption =
         if let known: Adoption = progress.rollout.withLock({ $0 }) { known } else {
-          Adoption(of: try await client.revision(named: revision, of: source))
+          Adoption(of: try await client.revision(named: revision, of: source, meaning: .change))
         }
       let consumers: String? = try await consumerPrefix(in: client) ?? consumers
       if let consumers { try await rollout.look(at: consumers, client) }

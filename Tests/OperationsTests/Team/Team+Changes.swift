@@ -201,7 +201,8 @@ extension Team {
     let report: ReconcileReport = try await reconcile()
     try #require(report.head == report.tip && report.revisions.count == 2)
     try #require(
-      await HistoryResolver(records: records, source: Self.name).revision(ofCommit: between.text)
+      await HistoryResolver(records: records, source: Self.name, meaning: .change).revision(
+        ofCommit: between.text)
         == report.revisions[0])
   }
 

@@ -33,7 +33,8 @@ package struct StoredSource: Sendable {
   func revision(namedBy request: RollbackRequest, in clone: GitRepository?) async throws -> Int64? {
     guard let point: HistoryPoint = request.point else { return nil }
     return try await HistoryResolver(
-      records: records, source: status.name, commitNamed: { try? clone?.resolve($0) }
+      records: records, source: status.name, meaning: request.aspect,
+      commitNamed: { try? clone?.resolve($0) }
     ).sourceRevision(of: point)
   }
 
@@ -186,4 +187,9 @@ package struct StoredSource: Sendable {
       )
     }
   }
+}
+
+extension RollbackRequest {
+  /// The meaning of the commit that the request names.
+  var aspect: HistoryResolver.Aspect { isRestore ? .state : .change }
 }

@@ -227,7 +227,7 @@ extension RollbackPlanner {
     let nearest: CommitID =
       request.isRestore ? try DirectoryHistory(of: repository).nearest(to: commit) : commit
     if let revision: Int64 = try await HistoryResolver(
-      records: source.records, source: source.status.name
+      records: source.records, source: source.status.name, meaning: request.aspect
     ).ownRevision(ofCommit: nearest.text) {
       return try await source.timeline(through: revision).state(age: 0)
     }

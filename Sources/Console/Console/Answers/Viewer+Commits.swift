@@ -146,8 +146,12 @@ extension Viewer {
   /// Returns the revision at which a commit was last applied or refused; nil if the user sees none.
   func revision(ofCommit id: String) async throws -> Int64? {
     guard id.count >= 7, id.allSatisfy(\.isHexDigit) else { return nil }
-    return try await records.latestRevision(ofCommit: id.lowercased(), in: sources.map(\.name))
-      .flatMap { $0 <= now ? $0 : nil }
+    var found = try await records.latestRevision(ofCommit: id.lowercased(), in: sources.map(\.name))
+    if let latest = found, let entry = try await entry(at: latest), entry.files?.isAhead == true {
+      found = try await HistoryResolver(records: records, source: entry.source, meaning: .state)
+        .ownRevision(ofCommit: id.lowercased())
+    }
+    return found.flatMap { $0 <= now ? $0 : nil }
   }
 
   private func page(at revision: Int64) async throws -> CommitPage? {

@@ -41,7 +41,7 @@ extension RecordReader {
   /// - Returns: the entry of each, sorted by source.
   package func filteredEntries(affectedBy commit: String) async throws -> [AuditEntry] {
     try await collect(from: filters().keys.sorted()) { source in
-      let resolver = HistoryResolver(records: self, source: source)
+      let resolver = HistoryResolver(records: self, source: source, meaning: .change)
       let refusal: RefusedCommit? = try await refusals(startingWith: commit, of: source).first
       guard
         let revision: Int64 = try await resolver.revision(ofCommit: commit) ?? refusal?.revision,

@@ -14,26 +14,36 @@ package struct HistoryResolver {
     case otherSource(revision: Int64, source: String)
   }
 
+  /// The meaning of a commit that has two revisions: one in which it went first, and a later one with its ancestors.
+  package enum Aspect: Sendable {
+    /// The keys of the commit, as in Git. That is the later revision, if there is one.
+    case state
+    /// The change that the commit makes, which is in the revision that went first.
+    case change
+  }
+
   /// A shorter number is most likely a revision, and not worth a search among merged commits.
   private static let searchedDigits: Int = 9
 
   private let records: RecordReader
   private let source: String?
+  private let aspect: Aspect
   private let commitNamed: (String) -> CommitID?
 
   /// - Parameters:
   ///   - source: the source whose records decide; nil for all.
   ///   - commitNamed: resolves a name in the user's clone. Without one, `HEAD` is the latest commit.
   package init(
-    records: RecordReader, source: String?,
+    records: RecordReader, source: String?, meaning aspect: Aspect,
     commitNamed: @escaping (String) -> CommitID? = { _ in nil }
   ) {
     self.records = records
     self.source = source
+    self.aspect = aspect
     self.commitNamed = commitNamed
   }
 
-  /// Returns the revision of a point. For a commit, that is the one which made its changes live.
+  /// Returns the revision of a point.
   package func revision(of point: HistoryPoint) async throws -> Int64 {
     switch point {
     case .revision(let number):
@@ -110,8 +120,15 @@ package struct HistoryResolver {
     let count: Int = Set(found.map(\.record.facts.commit)).count
     guard count <= 1 else { throw Failure.ambiguous(prefix, count: count) }
     // Several sources of one repository may have applied the commit. It is complete with the last.
-    let wentFirst: AppliedCommit? = found.first { $0.record.files?.isAhead == true }
-    return (wentFirst ?? found.first { $0.record.files == nil })?.revision
+    let complete = found.first { $0.record.files == nil }
+    guard let wentFirst = found.first(where: { $0.record.files?.isAhead == true }) else {
+      return complete?.revision
+    }
+    guard aspect == .state else { return wentFirst.revision }
+    if let complete { return complete.revision }
+    return try await records.entry(
+      carrying: prefix, of: wentFirst.source, after: wentFirst.revision)?
+      .revision ?? wentFirst.revision
   }
 }
 
