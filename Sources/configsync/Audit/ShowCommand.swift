@@ -176,12 +176,8 @@ struct ShowCommand: AsyncParsableCommand {
     let mayBeCommit: Bool = id.count >= HistoryPoint.shortestCommitID && id.allSatisfy(\.isHexDigit)
     var source: String? = source
     if mayBeCommit, source == nil { source = try await filteredSource(affectedBy: id, in: records) }
-    if mayBeCommit, try await records.commits(startingWith: id, of: source).isEmpty {
-      if let refusal = try await records.refusals(startingWith: id, of: source).first {
-        let carrier: AuditEntry? = try await records.entry(carrying: id, of: source)
-        return carrier.flatMap { $0.applied?.included(id)?.fate == .kept ? $0.revision : nil }
-          ?? refusal.revision
-      }
+    if mayBeCommit, let refusal = try await records.standingRefusal(of: id, in: source) {
+      return refusal.revision
     }
     do {
       return try await client.revision(named: name, of: source, meaning: .change, in: repository)

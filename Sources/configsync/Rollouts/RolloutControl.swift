@@ -60,21 +60,20 @@ struct RolloutControl: Sendable {
     request.withEarlier = withEarlier ? true : nil
     try await submit(request, within: options.timeout.duration)
     // Success means that the commit is live, and only its record shows that.
-    repeat {
-      let outcome: SourceOutcome = try await outcome(of: commit)
-      if let revision: Int64 = outcome.appliedRevision {
-        var result: RolloutChange = change(
-          "skip", commit, "skipped the rollout; applied \(commit.short) as revision \(revision)")
-        result.revision = revision
-        return result
-      }
-      if case .rolloutFailed = outcome { throw try await refusal(of: commit, "was not applied") }
-      try await Task.sleep(for: RolloutControl.pollInterval)
-    } while .now < deadline
-    throw CommandFailure(
-      .unknown,
-      "the reconciler accepted the skip, but \(commit.short) is not live after \(options.timeout): "
-        + "see 'configsync status'")
+    var wait = CommitWait(
+      for: commit.text, in: ClusterGroup(current: options.cluster.session(of: client)), clone: nil,
+      until: deadline, progress: WaitProgress { _ in })
+    wait.source = source
+    guard let revision = try await wait.run().confirmedRevision(of: commit.text) else {
+      throw CommandFailure(
+        .unknown,
+        "the reconciler accepted the skip, but \(commit.short) is not live after \(options.timeout): "
+          + "see 'configsync status'")
+    }
+    var result = change(
+      "skip", commit, "skipped the rollout; applied \(commit.short) as revision \(revision)")
+    result.revision = revision
+    return result
   }
 
   func abort(_ name: String) async throws -> RolloutChange {

@@ -22,6 +22,25 @@ extension RecordReader {
     return SourceOutcome(try await records.evidence(of: prefix, in: status, searching: search))
   }
 
+  /// Returns the latest refusal of a commit, unless a source has staged or applied it.
+  ///
+  /// - Parameter source: nil for all sources.
+  package func standingRefusal(of prefix: String, in source: String?) async throws -> RefusedCommit?
+  {
+    let records = try await snapshot(of: source)
+    guard let refusal = try await records.refusals(startingWith: prefix, of: source).first else {
+      return nil
+    }
+    let names = if let source { [source] } else { try await records.sources() }
+    for name in names {
+      switch try await records.outcome(of: prefix, in: name) {
+      case .unseen, .waiting, .refused, .rolloutFailed: continue
+      case .queued, .staged, .live, .skipped, .rolledBack, .removed, .stopped, .unknown: return nil
+      }
+    }
+    return refusal
+  }
+
   /// Reads a source's records about the commit whose ID begins with `prefix`.
   ///
   /// - Parameter status: must come from the same snapshot.
