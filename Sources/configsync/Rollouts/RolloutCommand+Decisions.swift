@@ -39,18 +39,18 @@ struct RolloutChangeOptions: ParsableArguments {
 }
 
 extension RolloutCommand {
-  struct Promote: AsyncParsableCommand {
+  struct Approve: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-      commandName: "promote",
+      commandName: "approve",
       abstract: "Approve a commit's current step, or skip the rest of its rollout.",
       discussion: """
         Exits with 1 if the commit is not awaiting approval or, with --skip, can't be applied. \
         Exits with 2 if no reconciler responds in time.
 
         Examples:
-          configsync rollout promote 9c1f2ab
-          configsync rollout promote 9c1f2ab --skip --reason 'fixes incident 42'
-        """, aliases: ["approve"])
+          configsync rollout approve 9c1f2ab
+          configsync rollout approve 9c1f2ab --skip --reason 'fixes incident 42'
+        """, aliases: ["promote"])
 
     @Argument(help: "A commit ID, or any name that resolves to one in the repository.")
     var commit: String
@@ -123,7 +123,7 @@ extension RolloutCommand {
   }
 }
 
-/// The result of `rollout promote`, `abort` and `retry`, and its JSON.
+/// The result of `rollout approve`, `abort` and `retry`, and its JSON.
 struct RolloutChange: Encodable {
   var source: String
   var commit: CommitID

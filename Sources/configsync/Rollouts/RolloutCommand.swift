@@ -13,7 +13,7 @@ struct RolloutCommand: AsyncParsableCommand {
       To enable rollouts, name the prefixes whose changes go to canaries first in configsync.yaml:
         rollout: {folders: ["/production/*/"], steps: [{percent: 10, bake: 10m}]}
       """,
-    subcommands: [Status.self, Promote.self, Abort.self, Retry.self])
+    subcommands: [Status.self, Approve.self, Abort.self, Retry.self])
 
   struct Status: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

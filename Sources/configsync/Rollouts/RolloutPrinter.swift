@@ -44,7 +44,7 @@ struct RolloutPrinter {
     for entry in rollout.unapproved {
       print(
         ClusterOptions.addressing(
-          "to approve: configsync rollout promote \(entry.commit.short)", source: rollout.source)
+          "to approve: configsync rollout approve \(entry.commit.short)", source: rollout.source)
       )
     }
   }

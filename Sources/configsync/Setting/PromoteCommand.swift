@@ -10,7 +10,7 @@ struct PromoteCommand: AsyncParsableCommand {
     discussion: """
       Sets and unsets each key that the commit has written in its one environment, as 'set --from' \
       and 'unset' do. Lists secrets, and keys that changed only through a reference or a shared \
-      layer, and doesn't copy them. To approve a staged rollout, use 'rollout promote'.
+      layer, and doesn't copy them. To approve a staged rollout, use 'rollout approve'.
 
       Edits the working tree. With --push or --pull-request, the edit becomes a commit on top of the \
       remote's branch instead.
@@ -48,7 +48,7 @@ struct PromoteCommand: AsyncParsableCommand {
       throw CommandFailure(
         .unknown,
         "to repeat a commit's change in another environment, run 'configsync promote COMMIT --to ENVIRONMENT'. "
-          + "To approve a rollout, run 'configsync rollout promote COMMIT'")
+          + "To approve a rollout, run 'configsync rollout approve COMMIT'")
     }
     var request = KeyRequest(assignments: [])
     request.allowsNewKeys = new

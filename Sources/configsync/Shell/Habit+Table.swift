@@ -65,10 +65,10 @@ extension Habit {
       "create", "edit", "patch", use: "set KEY VALUE", "to edit the file, and then commit it"),
     commands("search", "grep", use: "build", "and pipe its keys and values to grep"),
     commands("rollouts", "rollout get", "rollout list", use: "rollout status"),
-    commands("approve", use: "rollout promote COMMIT"),
+    commands("approve", use: "rollout approve COMMIT"),
     commands("abort", "rollout cancel", use: "rollout abort COMMIT --reason TEXT"),
     commands("retry", "rollout restart", use: "rollout retry --reason TEXT"),
-    flags("--full", of: "rollout promote", use: "--skip", "with a --reason"),
+    flags("--full", of: "rollout approve", use: "--skip", "with a --reason"),
     flags(
       "--watch", "-w", "--timeout", "--revision", of: "rollout status",
       use: "wait COMMIT",

@@ -26,7 +26,7 @@ why() { configsync diff production/api staging/api --why -o json | jq -c "[.chan
 same "$(why .why.title)" '["Raise the pool","Raise the pool","First","First"]'
 says 1 "${raise:0:9} by Grace" configsync diff production/api staging/api --why
 
-says 2 'rollout promote' configsync promote HEAD
+says 2 'rollout approve' configsync promote HEAD
 says 2 'each cluster has its own revisions' configsync promote 19 --to production
 says 1 "there is no environment 'prod'" configsync promote HEAD --to prod
 says 0 'not promoted: /staging/api/token (a secret' configsync promote HEAD --to production --dry-run

@@ -16,7 +16,7 @@ staged=$(git rev-parse HEAD)
 eventually answers 'rollout?source=acme' .rollout.phase approval
 git revert --no-edit "$harmful" >/dev/null && git push -q
 eventually has /prod/replicas 1
-configsync rollout promote "$staged"
+configsync rollout approve "$staged"
 eventually has /payments/fee 2
 
 changed_files() { gitea_api ada GET "repos/ada/config/pulls/$number/files" | jq -r '.[].filename'; }

@@ -99,7 +99,7 @@ check_changes() {
   eventually canary_has 3
   has_replicas production 2
   same "$(on staging configsync rollout status -o json | jq '.rollouts | length')" 0
-  says 0 skipped on production configsync rollout promote HEAD --skip --reason Tested --timeout "${PATIENCE:-240}"
+  says 0 skipped on production configsync rollout approve HEAD --skip --reason Tested --timeout "${PATIENCE:-240}"
   has_replicas production 3
 
   # One revert undoes it in both.

@@ -48,7 +48,7 @@ restored=$(revision_of /production/api/replicas)
 echo 'size: 2' >config/staging/cache.yaml && ship
 eventually says 1 rollout configsync sync
 eventually awaits_approval
-configsync rollout promote "$payments"
+configsync rollout approve "$payments"
 says 0 '' configsync wait "$payments"
 has /production/payments/fee 2
 says 0 '' configsync wait HEAD

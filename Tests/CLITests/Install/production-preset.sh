@@ -92,7 +92,7 @@ retry says 0 "$(in_clone git rev-parse --short=9 HEAD)" as_member status
 set_pool 2
 retry serves 2
 prints_exactly 1 as_member get /production/api/pool
-says 0 skipped as_member rollout promote "$(in_clone git rev-parse HEAD)" --skip --reason test
+says 0 skipped as_member rollout approve "$(in_clone git rev-parse HEAD)" --skip --reason test
 sed -i /^rollout/d repository/configsync.yaml
 in_clone commit
 retry prints_exactly 2 as_member get /production/api/pool

@@ -38,7 +38,7 @@ no_record() {
   offer production v2
   each eventually uses v2 web
   each uses v1 preview
-  says 0 '' configsync rollout promote "$head" --skip --reason Test
+  says 0 '' configsync rollout approve "$head" --skip --reason Test
   each eventually uses v2 preview
   prints_exactly "$(named web '')" listed true
   each quit preview

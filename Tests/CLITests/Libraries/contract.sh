@@ -177,7 +177,7 @@ second_program() {
   eventually uses v5 mail exec
   eventually uses v5 report exec
   has /production/go/version v4
-  says 0 '' configsync rollout promote "$head" --skip --reason Test
+  says 0 '' configsync rollout approve "$head" --skip --reason Test
   goes_live
 }
 

@@ -90,7 +90,7 @@ good_commit() {
   eventually phase_is approval
   eventually record_is '.prefixes[0].instances' 2
   # If all workers are recycled at once, the bake restarts.
-  eventually configsync rollout promote "$head" --reason Test
+  eventually configsync rollout approve "$head" --reason Test
   goes_live
 }
 

@@ -18,7 +18,7 @@ prints_exactly "/.configsync/sources/acme/rejected/$head" rejections
 configsync rollout retry --reason 'the dashboard was wrong'
 eventually phase_is approval
 eventually seen_is api-1 'v1 v2 v1 v2'
-configsync rollout promote "$head"
+configsync rollout approve "$head"
 goes_live
 eventually running_are v2 api-{1..3}
 prints_nothing rejections

@@ -22,7 +22,7 @@ eventually phase_is approval 1
 eventually record_is '[.attempt, (.prefixes[0] | .instances, .selected, .lost)] | join(" ")' "$attempt 9 1 0"
 same "$(have_seen v2)" 'api-1 api-2'
 
-says 0 '' configsync rollout promote "$head"
+says 0 '' configsync rollout approve "$head"
 goes_live
 eventually running_are v2 api-{2..10}
 eventually is_clean

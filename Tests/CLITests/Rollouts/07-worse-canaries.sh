@@ -24,7 +24,7 @@ propose v2
 eventually phase_is approval
 # A scrape that times out stalls the rollout for a moment.
 eventually record_is '.checks[0] | "\(.result) \(.value)"' 'ok 0'
-eventually configsync rollout promote "$head"
+eventually configsync rollout approve "$head"
 goes_live
 
 propose bad-at-once

@@ -28,7 +28,7 @@ says 1 'no reconciler' configsync rollout status
 start_daemon third
 eventually record_is ".attempt != $attempt and .phase == \"approval\"" true
 prints_nothing etcdctl get --prefix /.configsync/sources/acme/rejected/
-says 0 '' configsync rollout promote "$head"
+says 0 '' configsync rollout approve "$head"
 goes_live
 eventually running_are v2 api-{1..10}
 eventually is_clean

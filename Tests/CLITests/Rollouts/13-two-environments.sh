@@ -20,11 +20,11 @@ set_version v2 staging/api
 propose v2
 eventually phase_is approval 1
 same "$(have_seen v2)" 'staging-1 staging-2'
-says 0 '' configsync rollout promote "$head"
+says 0 '' configsync rollout approve "$head"
 eventually phase_is approval 2
 same "$(have_seen v2)" 'api-1 staging-1 staging-2'
 has /staging/api/version v1
-says 0 '' configsync rollout promote "$head"
+says 0 '' configsync rollout approve "$head"
 
 goes_live
 same "$(revision_of /staging/api/version)" "$(revision_of /production/api/version)"

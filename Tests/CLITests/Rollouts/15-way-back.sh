@@ -10,7 +10,7 @@ set_version v1 production/web
 fleet 3
 skip() {
   eventually record_is '.commits[0].commit' "$head"
-  configsync rollout promote "$head" --skip --reason 'no time'
+  configsync rollout approve "$head" --skip --reason 'no time'
   goes_live
 }
 propose v2

@@ -18,7 +18,7 @@ prints_nothing rejections
 configsync resume --reason 'maintenance is over'
 eventually phase_is approval 2
 eventually seen_is api-1 'v1 v2 v1 v2'
-configsync rollout promote "$head"
+configsync rollout approve "$head"
 goes_live
 
 # A freeze begins at a full minute and lasts at least one. This one is 60 to 120 seconds away, which leaves time for a bake.

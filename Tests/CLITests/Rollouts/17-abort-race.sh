@@ -21,7 +21,7 @@ delay=200
 for round in {1..12}; do
   propose "v$round"
   eventually record_is '"\(.phase) \(.commits[-1].commit)"' "approval $head"
-  ((round == 1)) || background promote "$program" rollout promote "$head"
+  ((round == 1)) || background promote "$program" rollout approve "$head"
   if ((round == 2)); then goes_live; else sleep "${delay}e-3"; fi
   code=0
   configsync rollout abort "$head" --reason race >>"$work/abort.log" 2>&1 || code=$?

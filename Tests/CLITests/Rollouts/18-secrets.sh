@@ -71,7 +71,7 @@ etcdctl role revoke-permission reader-/production/ /production/ --prefix >/dev/n
 says 1 'permission denied' candidate_for una /production/api/password
 
 configsync snapshot save "$work/backup" >/dev/null
-as otto rollout promote "$head"
+as otto rollout approve "$head"
 goes_live
 eventually password_is api-2 hush-next
 

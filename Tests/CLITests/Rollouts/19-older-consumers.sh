@@ -30,7 +30,7 @@ record_is '.prefixes[0] | "\(.instances) \(.unsupported)"' "0 ${#instances[@]}"
 prints_nothing have_seen v2
 prints_nothing watched
 
-says 0 '' configsync rollout promote "$head" --skip --reason 'consumers are not upgraded yet'
+says 0 '' configsync rollout approve "$head" --skip --reason 'consumers are not upgraded yet'
 has /production/api/version v2
 eventually running_are v2 "${instances[@]}"
 eventually watched_is /production/api/version=v2

@@ -47,7 +47,7 @@ same "$(revision_at edge-1 $rule)" "$(revision_of $rule)"
 
 configsync rollout retry "$head" --reason 'right after all' >/dev/null
 eventually phase_is approval
-configsync rollout promote "$head" >/dev/null
+configsync rollout approve "$head" >/dev/null
 goes_live
 for port in 3 5; do eventually routes $port /health 200; done
 rollout traefik/ --at-least 2

@@ -33,7 +33,7 @@ ends reconciler 0 TERM
 says 0 '' api session --fail -d '{"name": "root", "password": "pw"}'
 says 0 'stays pending' decide abort
 says 0 'the request by root to abort' decide approve
-says 2 'to abort' configsync rollout promote "$(git rev-parse HEAD)" --by root --timeout 3s
+says 2 'to abort' configsync rollout approve "$(git rev-parse HEAD)" --by root --timeout 3s
 reconcile
 eventually says 1 'slow' configsync wait "$(git rev-parse HEAD)" --timeout 5s
 has /api/size 1

@@ -38,7 +38,7 @@ holds "$work/runs" $'v1\nbad\nbad\nbad\nbad\nv1'
 steps '{percent: 10, bake: 2s}'
 propose v2
 eventually is_offered
-says 0 '' configsync rollout promote "$head" --skip --with-earlier --reason Test
+says 0 '' configsync rollout approve "$head" --skip --with-earlier --reason Test
 goes_live
 propose v3
 goes_live

@@ -46,7 +46,7 @@ eventually running_are v1 api-{1..4}
 propose v3
 eventually record_is '"\(.commits[-1].commit) \(.prefixes[0].accepted)"' "$head 2"
 before=$(seen api-1)
-says 0 '' configsync rollout promote "$head" --skip --reason Test
+says 0 '' configsync rollout approve "$head" --skip --reason Test
 eventually running_are v3 api-{1..4}
 eventually is_cached v3
 eventually is_clean

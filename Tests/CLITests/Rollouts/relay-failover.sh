@@ -27,7 +27,7 @@ stop "$first"
 eventually is_at api-1 $second
 eventually phase_is approval
 running_are v2 api-1
-configsync rollout promote "$head" >/dev/null
+configsync rollout approve "$head" >/dev/null
 goes_live
 eventually is_clean
 

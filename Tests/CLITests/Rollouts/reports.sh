@@ -19,7 +19,7 @@ start_instances api 1 --record-ttl 10m
 says 0 'no rollout' configsync rollout status
 says 1 'no failed rollout' configsync rollout retry -m 'nothing failed'
 says 1 'already been applied' configsync rollout abort HEAD -m late
-says 2 'requires --reason' configsync rollout promote HEAD --skip
+says 2 'requires --reason' configsync rollout approve HEAD --skip
 
 # A bake is healthy, and its commit is not live.
 base=$head
@@ -30,7 +30,7 @@ says 0 'step 1 of 1: 1 of 1 instance' configsync rollout status
 says 0 'rolling out' configsync status
 says 1 'was not applied: it is staged' configsync sync
 says 2 'timed out' configsync wait "$head" --timeout 1
-says 1 'not awaiting approval: step 1 of 1' configsync rollout promote "${head:0:9}"
+says 1 'not awaiting approval: step 1 of 1' configsync rollout approve "${head:0:9}"
 eventually exports 'configsync_rollout_phase{source="acme",phase="baking"} 1'
 exports 'configsync_health_problems{source="acme",cause="rollout_stalled"} 0'
 
@@ -48,7 +48,7 @@ has /production/api/version v1
 # A retry starts again, and a skip is recorded.
 says 0 'lifted the hold' configsync rollout retry -m 'false alarm'
 eventually says 0 'rolling out' configsync status
-says 0 'as revision' configsync rollout promote "$head" --skip -m 'incident 42' --by bob
+says 0 'as revision' configsync rollout approve "$head" --skip -m 'incident 42' --by bob
 has /production/api/version v2
 says 0 'rollout skipped by bob: incident 42' configsync log -n 1
 same "$(configsync show "$head" -o json | jq -r .change.rollout.result)" skipped
@@ -62,9 +62,9 @@ echo 'size: 1' >>production/web.yaml
 commit_as 'Set the size'
 eventually status_is .queue "[\"$head\"]"
 says 0 'awaiting approval' configsync status
-says 0 "rollout promote ${first:0:9}" configsync rollout status
-says 1 'it is queued' configsync rollout promote "$head"
-says 0 'approved step 1 of 1' configsync rollout promote "$first" --by carol
+says 0 "rollout approve ${first:0:9}" configsync rollout status
+says 1 'it is queued' configsync rollout approve "$head"
+says 0 'approved step 1 of 1' configsync rollout approve "$first" --by carol
 goes_live "$first"
 says 0 'approved by carol' configsync show "$first"
 eventually status_is '[.phase, .commits]' "[\"approval\",[\"$head\"]]"
@@ -86,6 +86,6 @@ logs daemon event=stalled
 
 # A skip that no reconciler responds to is cancelled.
 stop daemon
-says 2 'nothing was changed' configsync rollout promote "$head" --skip -m hurry --timeout 1
+says 2 'nothing was changed' configsync rollout approve "$head" --skip -m hurry --timeout 1
 prints_nothing etcdctl get /.configsync/sources/acme/decision --print-value-only
 for event in staged approval aborted stalled; do grep -q "event=$event" "$work/daemon.log"; done

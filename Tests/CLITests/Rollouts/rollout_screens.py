@@ -76,7 +76,7 @@ def approval(page: Page) -> None:
     expect(page.locator(".change .sealed")).to_have_count(2)
     assert "canary-secret" not in page.content()
     inspect(page, "rollout-approval")
-    run_offered(page, "configsync rollout promote")
+    run_offered(page, "configsync rollout approve")
 
 
 def unhealthy(page: Page) -> None:

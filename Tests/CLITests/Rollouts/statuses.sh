@@ -37,7 +37,7 @@ eventually shows "$good" 'pending: awaiting approval at step 1 of 2: 1 of 3 inst
 push reject
 bad=$head
 eventually shows "$bad" 'pending: queued*'
-says 0 approved configsync rollout promote "$good"
+says 0 approved configsync rollout approve "$good"
 eventually shows "$good" 'success: applied as revision*'
 same "$(statuses "$good" | cut -d : -f 1 | uniq | xargs)" 'pending success'
 says 0 'pending: step 2 of 2: 3 of 3 instances' statuses "$good"

@@ -73,7 +73,7 @@ extension ConfigurationSchema {
             "type": ["string", "integer"], "maximum": 0, "pattern": "^([0-9.]+[dhms]+)+$"
           },
           "approval": {
-            "description": "Waits for 'configsync rollout promote' after the bake.",
+            "description": "Waits for 'configsync rollout approve' after the bake.",
             "type": "boolean", "default": false
           }
         }

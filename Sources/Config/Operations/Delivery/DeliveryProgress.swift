@@ -48,7 +48,7 @@ package struct DeliveryProgress {
   package func summary(atGate outcome: SourceOutcome) -> String {
     let name: String = if case .pullRequest = location { "COMMIT" } else { commit.short }
     let skip: String =
-      "run 'configsync rollout promote \(name) --skip --source \(source?.name ?? "NAME") --reason TEXT'"
+      "run 'configsync rollout approve \(name) --skip --source \(source?.name ?? "NAME") --reason TEXT'"
     switch outcome {
     case .queued:
       return

@@ -116,14 +116,14 @@ package struct RolloutStatus: Hashable, Sendable, Encodable {
             ? "read the canaries' logs. The rollout starts again or fails automatically"
             : "see 'configsync rollout status --source \(source)', then restore the missing "
               + "signal, or run 'configsync rollout abort' or "
-              + "'configsync rollout promote \(commit) --skip --reason TEXT'")
+              + "'configsync rollout approve \(commit) --skip --reason TEXT'")
     }
     return HealthProblem(
       cause: .rolloutFailed, source: source,
       message: "\(subject) failed" + (record.failure.map { " (\($0.label))" } ?? ""),
       detail: reason.map { oneLine($0) },
       fix: "push a commit that reverts or fixes it; after a false alarm, run 'configsync "
-        + "rollout retry --source \(source) --reason TEXT'. To apply it anyway, run 'configsync rollout promote \(commit) --skip --source \(source) --reason TEXT'"
+        + "rollout retry --source \(source) --reason TEXT'. To apply it anyway, run 'configsync rollout approve \(commit) --skip --source \(source) --reason TEXT'"
     )
   }
 

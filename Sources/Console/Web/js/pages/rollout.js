@@ -156,7 +156,7 @@ function actions(page, name, { user, sources }) {
       ),
     ];
   }
-  const approvals = unapproved.map((commit) => command`configsync rollout promote ${short(commit)} --source ${name}`);
+  const approvals = unapproved.map((commit) => command`configsync rollout approve ${short(commit)} --source ${name}`);
   return [
     user ? decisions(page, name) : approvals,
     h(
@@ -166,7 +166,7 @@ function actions(page, name, { user, sources }) {
       h('p', 'To abort the rollout:'),
       command`configsync rollout abort ${id} --source ${name} --reason TEXT`,
       h('p', 'To apply it to all instances now:'),
-      command`configsync rollout promote ${id} --source ${name} --skip --reason TEXT`,
+      command`configsync rollout approve ${id} --source ${name} --skip --reason TEXT`,
     ),
   ];
 }
