@@ -44,6 +44,9 @@ struct ApplyCommand: AsyncParsableCommand {
   )
   var withoutReview: String?
 
+  @Flag(help: "Apply a commit even if a reconciler follows a remote branch that lacks it.")
+  var yes: Bool = false
+
   @OptionGroup var arguments: ReconcileArguments
   @OptionGroup(title: "Signatures") var trust: TrustOptions
   @OptionGroup(title: "Secrets") var secrets: SecretOptions
@@ -120,10 +123,13 @@ struct ApplyCommand: AsyncParsableCommand {
     var source: GitConfigSource = opened
     source.presumesDefaultBranch = try await cluster.isDefaultBranch(
       of: opened, named: name, in: client)
-    if rev != nil || source.branch == nil {
+    if let question = try await cluster.confirmationOfUnmergedCommit(
+      of: source, at: rev ?? "HEAD", named: name, in: client)
+    {
+      try question.require(yes: yes)
+    } else if rev != nil || source.branch == nil {
       try await cluster.confirmBranch(of: source, named: name, in: client)
     }
-    try await cluster.confirmUnpushedCommit(of: source, at: rev ?? "HEAD", named: name, in: client)
     return source
   }
 

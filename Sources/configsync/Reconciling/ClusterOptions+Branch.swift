@@ -16,7 +16,7 @@ extension ClusterOptions {
   func confirmBranch(of source: GitConfigSource, named name: String?, in client: ConfigClient)
     async throws
   {
-    // Pipelines apply detached commits, which leave the source on its branch.
+    // A detached commit leaves the source on its branch.
     guard let name, source.branch != nil || Confirmation.canAsk else { return }
     let recorded: String? = try await client.records().status(of: name)?.headRecord?.branch
     guard let follows: String = source.otherBranch(than: recorded) else { return }
@@ -69,32 +69,50 @@ extension ClusterOptions {
     ).ask()
   }
 
-  /// Asks a person before a commit goes live that the source's reconciler can't fetch, and would stop at.
-  func confirmUnpushedCommit(
+  /// Returns the question before a commit goes live that the source's reconciler can't fetch, and would stop at; nil if
+  /// the followed branch has the commit, or if no reconciler follows a remote.
+  func confirmationOfUnmergedCommit(
     of source: GitConfigSource, at revision: String, named name: String?, in client: ConfigClient
-  )
-    async throws
-  {
-    let repository: GitRepository = source.repository
-    // The run itself reports a commit or a record that can't be read.
-    guard Confirmation.canAsk,
-      let commit: CommitID = try? DirectoryHistory(of: repository).nearest(
-        to: repository.resolve(revision)),
-      let name: String = name
+  ) async throws -> Confirmation? {
+    let repository = source.repository
+    // The run itself reports a commit that can't be read.
+    guard
+      let commit = try? DirectoryHistory(of: repository).nearest(to: repository.resolve(revision)),
+      let name = name
         ?? (try? repository.tree(of: commit)).map({ (readSettings($0) ?? Settings()).name }),
-      let status: SourceStatus = try? await client.records().status(of: name),
-      status.head?.commit != commit,
-      source.otherBranch(than: status.headRecord?.branch) == nil,
-      let location: String = status.repository, !repository.isPolled(by: status),
-      repository.workingDirectory != nil,
-      repository.isPushed(commit, to: status.followedBranch(in: repository) ?? "HEAD", at: location)
-        != true
-    else { return }
-    try Confirmation(
+      let status = try await client.records().status(of: name), status.head?.commit != commit,
+      let location = status.repository, status.registration?.retirement == nil,
+      !status.followsCheckout, !repository.isPolled(by: status)
+    else { return nil }
+    let branch = status.followedBranch(in: repository) ?? "HEAD"
+    // A mirror has just fetched the branch that it is on.
+    if repository.workingDirectory == nil, source.branch != nil,
+      source.otherBranch(than: status.branch) == nil
+    {
+      return nil
+    }
+    guard await !repository.isMerged(commit, into: branch, at: location) else { return nil }
+    return Confirmation(
       warning:
-        "source \(name) of \(label) follows \(location), which is not known to have commit \(commit.short). "
-        + "Push it instead: applying it skips review, and stops the reconciler until the branch has it",
-      question: "Publish it anyway"
-    ).ask()
+        "source \(name) of \(label) follows \(location), whose branch is not known to have commit \(commit.short). "
+        + "Merge it instead: applying it skips review, and stops the reconciler until the branch has it",
+      question: "Publish it anyway")
+  }
+}
+
+extension GitRepository {
+  /// Returns false if a remote's branch lacks a commit, or if that can't be found out.
+  fileprivate func isMerged(_ commit: CommitID, into branch: String, at location: String) async
+    -> Bool
+  {
+    if isPushed(commit, to: branch, at: location) == true { return true }
+    guard workingDirectory != nil else {
+      return (try? isAncestor(commit, of: resolve(branch))) == true
+    }
+    // A pipeline's checkout has no remote-tracking branch, and a person's may be stale.
+    guard let remote = remote(at: location),
+      let tip = try? await fetch(branch: branch, from: remote).tip
+    else { return false }
+    return (try? isAncestor(commit, of: tip)) == true
   }
 }

@@ -109,7 +109,7 @@ extension Habit {
     commands("workspace select", use: "context use NAME"),
     commands("workspace new", use: "context add NAME --endpoints URL"),
     flags(
-      "--auto-approve", "--yes", "-y", "--input", of: "apply", use: "apply",
+      "--auto-approve", "-y", "--input", of: "apply", use: "apply",
       "without it: it never prompts in a script"),
     flags("--input", of: "plan", use: "plan", "without it: it never prompts"),
     flags("--destroy", of: "plan", use: "source remove NAME", "to delete a source and its keys"),

@@ -65,7 +65,7 @@ says 0 'live: applied' configsync set staging/api/d 2 --push --wait
 git pull -q
 says 0 Edited configsync set production/api/replicas 2
 commit
-says 1 'Push it instead' env -u CI script -qec "'$program' apply" /dev/null <<<n
+says 1 'Merge it instead' env -u CI script -qec "'$program' apply" /dev/null <<<n
 has /production/api/replicas 1
 git push -q
 says 0 '1 applied' env -u CI script -qec "'$program' apply" /dev/null <<<n
