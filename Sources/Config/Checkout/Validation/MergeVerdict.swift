@@ -81,7 +81,7 @@ package struct MergeVerdict: Sendable {
       surprises += [RuleChanges.summary(from: old, to: new, cache: cache)].compactMap(\.self)
     }
     try await noteEffects(of: changes, in: prediction, by: review)
-    if review.facts != nil { freeze = try await review.freeze(holding: tip, on: live) }
+    freeze = prediction.freeze
     // Only a merge commit makes an owner responsible, whatever else the other methods would lose.
     guard merge.isOpen, presumedApprovers.isEmpty else { return }
     failures = try await MergeMethods(merge: merge, review: review).failures(after: live)

@@ -38,7 +38,7 @@ package struct ChangeForecast: Sendable {
       of: git, as: try await source.view(clock: clock, cache: cache),
       cut: try repository.shallowCommits())
     let prediction: CommitReview.Prediction = try await review.predict(tip, on: live)
-    if !source.status.followsCheckout { freeze = try await review.freeze(holding: tip, on: live) }
+    if !source.status.followsCheckout { freeze = prediction.freeze }
     warnings = freeze.map { ["a freeze holds the change until \($0.endText)"] } ?? []
     if prediction.isHeld, let blocker: CommitFacts = prediction.blocker {
       // The commit is valid, and goes live once the other one is fixed.

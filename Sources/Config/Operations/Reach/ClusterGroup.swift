@@ -43,16 +43,7 @@ package struct ClusterGroup: Sendable {
   package func withPatience<Result: Sendable>(_ body: @escaping @Sendable () async throws -> Result)
     async throws -> Result
   {
-    try await withThrowingTaskGroup(of: Result.self) { tasks in
-      tasks.addTask { try await body() }
-      tasks.addTask {
-        try await Task.sleep(for: patience)
-        throw OperationError(.unknown, "no response within \(patience.components.seconds) seconds")
-      }
-      defer { tasks.cancelAll() }
-      guard let result: Result = try await tasks.next() else { throw CancellationError() }
-      return result
-    }
+    try await withTimeLimit(patience, body)
   }
 
   /// Reads from all other clusters at once. Both lists are in the order of `others`.

@@ -133,8 +133,9 @@ package struct RollbackDelivery {
 
   private func decide(onto tip: CommitID) async throws -> RollbackPlanner.Decision {
     let plan: @Sendable (StoredSource?) async throws -> RollbackPlanner.Decision = {
-      [request, repository, branch] source in
+      [request, repository, branch, delivery] source in
       var planner = RollbackPlanner(for: request, of: source, in: repository, clock: .system)
+      planner.patience = max(RollbackPlanner.predictionLimit, delivery.group.patience)
       if let branch { planner.branchLabel = "the remote's branch '\(branch)'" }
       return try await planner.decide(onto: tip) {
         try await repository.writeCommit(tree: $0, parent: tip, message: $1)

@@ -7,11 +7,27 @@ import Records
 
 /// Predicts what the reconciler does with a rollback, by asking the reconciler's own `Backlog`.
 extension RollbackPlanner {
-  /// Adds the prediction. A rollback is delivered even without one: there may be an incident.
+  /// The state in which the reconciler gets a rollback.
+  private struct Start: Sendable {
+    let commit: CommitID
+    let parent: CommitID
+    let live: LiveFiles
+    /// The compiled live files.
+    let before: Compilation?
+    /// The result of making only the rollback's change to them; nil if it can't go first.
+    let alone: Compilation?
+  }
+
+  /// Adds the preview and the prediction. A rollback is delivered even without them: there may be an incident.
   func forecasting(_ decision: Decision) async -> Decision {
-    var result: Decision = decision
+    var result = decision
     do {
-      try await forecast(&result)
+      guard let start = try await preview(&result) else { return result }
+      let review = try await review()
+      let prediction = try await withTimeLimit(patience) {
+        try await review.predict(start.commit, on: start.live, arriving: .now)
+      }
+      try await add(prediction, from: start, to: &result)
     } catch {
       result.preview.notes.append(
         "can't determine whether the reconciler will accept the commit: \(error)")
@@ -35,7 +51,8 @@ extension RollbackPlanner {
       in: commit, on: LiveFiles(parent), history: LiveHistory(assumingAncestorsOf: parent)) != nil
   }
 
-  private func forecast(_ decision: inout Decision) async throws {
+  /// Adds the changes of the live keys, and returns nil if the commit is live already.
+  private func preview(_ decision: inout Decision) async throws -> Start? {
     let git = GitConfigSource(repository)
     let commit: CommitID = try await git.resolve(decision.commit.text)
     let parent: CommitID = decision.isNew ? try await git.resolve(commit.text + "^") : commit
@@ -52,7 +69,7 @@ extension RollbackPlanner {
     decision.hasLiveCommit = known != nil
     try await noteDrift(in: &decision, from: known)
     try await noteRotations(in: &decision)
-    guard commit != live.commit else { return }
+    guard commit != live.commit else { return nil }
     let past: LiveHistory =
       if let source, known != nil { LiveHistory(source.timeline()) } else {
         LiveHistory(assuming: live)
@@ -66,27 +83,36 @@ extension RollbackPlanner {
     {
       preview(&decision, goingFirst: result, after: before)
     }
-    // Without the store, it is unknown which values were live recently.
-    let forecast: CommitReview.Forecast = try await review.forecast(of: commit, after: live) {
-      known == nil ? nil : source?.status.rollout?.record.settings ?? $0
-    }
-    decision.isIsolated = forecast.isIsolated
-    decision.reviewNeeds = decision.isNew ? forecast.reviewNeeds : []
-    if decision.isNew, known != nil, forecast.isAppliedInOrder, let before {
+    return Start(
+      commit: commit, parent: parent, live: live, before: before,
+      alone: alone?.undoing.undoesRollback == false ? alone?.result : nil)
+  }
+
+  private func add(
+    _ prediction: CommitReview.Prediction, from start: Start, to decision: inout Decision
+  )
+    async throws
+  {
+    decision.isIsolated = prediction.isIsolated
+    decision.reviewNeeds = decision.isNew ? prediction.reviewNeeds : []
+    let isInOrder = prediction.after == LiveFiles(start.commit) && prediction.freeze == nil
+    if decision.isNew, decision.hasLiveCommit, isInOrder, let before = start.before {
       try previewReleased(by: &decision, after: before)
     }
-    let waits: [WaitReason] = forecast.waits.filter { reason in
+    let waits = prediction.waits.filter { reason in
       if case .frozen = reason { source?.status.followsCheckout != true } else { true }
     }
-    decision.preview.note(
-      waits: (source?.status.mode == .suspended ? [.suspended] : []) + waits)
-    guard decision.isNew, let errors: [Diagnostic] = forecast.errors else { return }
-    let own: Compilation? = alone?.undoing.undoesRollback == false ? alone?.result : nil
+    decision.preview.note(waits: (source?.status.mode == .suspended ? [.suspended] : []) + waits)
+    let errors = prediction.compilation.diagnostics
+    guard decision.isNew, prediction.compilation.keySpace == nil, errors.first?.code != .rolloutHeld
+    else { return }
+    let own = start.alone
     let refusal = RollbackRefusal(
       of: decision.isIsolated || own?.keySpace == nil ? own?.diagnostics ?? errors : errors)
     // Git has to catch up with an emergency rollback, even while another commit has broken the branch.
-    let isBroken: Bool = try await history.keys(of: LiveFiles(parent)) == nil
-    decision.refusal = live.isAhead && decision.preview.changesNothing && isBroken ? nil : refusal
+    let isBroken = try await history.keys(of: LiveFiles(start.parent)) == nil
+    decision.refusal =
+      start.live.isAhead && decision.preview.changesNothing && isBroken ? nil : refusal
   }
 
   /// Compares the live keys with those that have the rollback, and none of the commits that wait.

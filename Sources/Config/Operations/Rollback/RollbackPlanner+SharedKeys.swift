@@ -105,11 +105,17 @@ extension RollbackPlanner {
     let review = CommitReview(
       of: git, as: .gitAlone(cache.unfiltered), cut: try repository.shallowCommits())
     let keys = Set(decision.sharedKeys)
-    let (errors, needs) = try await review.denials(
-      ofRollback: decision.commit, after: git.resolve(parent.text))
+    // The live files are derived from Git, so undoing a commit that was denied itself needs no owner.
+    guard readSettings(try repository.tree(of: parent))?.hasOwners != false,
+      let live = try await review.liveFiles(at: git.resolve(parent.text))
+    else { return ([], []) }
+    let prediction = try await review.predict(
+      git.resolve(decision.commit.text), on: live, arriving: .now)
     return (
-      errors.filter { $0.key.map(keys.contains) == true },
-      needs.filter { !keys.isDisjoint(with: $0.keys) }
+      (prediction.denial ?? prediction.compilation.diagnostics).filter {
+        $0.code == .ownerDenied && $0.key.map(keys.contains) == true
+      },
+      prediction.reviewNeeds.filter { !keys.isDisjoint(with: $0.keys) }
     )
   }
 

@@ -6,7 +6,10 @@ package import RecordModel
 import Records
 
 /// Decides what a rollback does, for the CLI and the console. It changes no branch and no key.
-package struct RollbackPlanner {
+package struct RollbackPlanner: Sendable {
+  /// The time that the CLI and the console give each prediction.
+  package static let predictionLimit: Duration = .seconds(15)
+
   let request: RollbackRequest
   /// Nil if the cluster does not respond or has no such source. Git's ancestry then stands in.
   let source: StoredSource?
@@ -15,6 +18,8 @@ package struct RollbackPlanner {
   let cache: CompileCache
   /// The name of the branch in messages.
   package var branchLabel: String = "this branch"
+  /// The time after which the rollback goes ahead without a prediction; nil for no limit.
+  package var patience: Duration?
 
   package init(
     for request: RollbackRequest, of source: StoredSource?, in repository: GitRepository,
@@ -91,7 +96,15 @@ package struct RollbackPlanner {
   private func checked(_ planned: Decision, of rollback: Rollback) async throws -> Decision {
     var decision: Decision = planned
     // Like the forecast, this prediction may fail without stopping the rollback.
-    let others = try? await denialsOfOtherSources(for: decision, onto: rollback.parent)
+    var others: (errors: [Diagnostic], needs: [ReviewNeed])?
+    do {
+      others = try await withTimeLimit(patience) { [parent = rollback.parent] in
+        try await denialsOfOtherSources(for: planned, onto: parent)
+      }
+    } catch {
+      decision.preview.notes.append(
+        "can't determine whether other sources will accept the commit: \(error)")
+    }
     decision.denials = others?.errors ?? []
     decision.approval = OwnerApproval(
       of: try repository.facts(of: decision.commit),

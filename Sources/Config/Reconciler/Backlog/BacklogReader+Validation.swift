@@ -44,6 +44,8 @@ extension BacklogReader {
       try await hold(id, for: rejection, after: chain, in: &backlog)
     } else if let error: Diagnostic = groupFailure(of: id, in: backlog) {
       commit.standing = .refused([error])
+    } else if let errors = recorded.presumedErrors(of: facts) {
+      commit.standing = .refused(errors)
     } else if try await isPartial(id, after: chain) {
       commit.standing = .partial
       commit.doubt = nil

@@ -6,6 +6,8 @@ final class BacklogSimulation {
   enum FreezeRule {
     case ignored
     case enforced
+    /// The same, unless this machine lacks the freeze's time zone. The reconciler reports one that it lacks itself.
+    case predicted
     /// The current freeze holds the commits that were made during it. Earlier ones may have been live before.
     case sinceItsStart
   }
@@ -51,13 +53,13 @@ final class BacklogSimulation {
     }.first
   }
 
-  /// Returns the reviews that a valid commit is presumed to get.
-  func reviewNeeds(of commit: CommitID) -> [ReviewNeed] {
-    let verdict: CommitJudge.Verdict? =
-      rollbacks.last { $0.claim.facts.commit == commit }?.verdict
-      ?? (passed + backlog.commits).last { $0.id == commit }?.revision?.verdict
-    return verdict?.compilation.reviewNeeds ?? []
+  /// Returns true if a commit is neither live nor has gone first.
+  func isWaiting(_ commit: CommitID) -> Bool {
+    waiting.contains(commit) && !files.reverts.contains(commit)
   }
+
+  /// Removes the waiting commits, so that they can be received again.
+  func takeWaitingCommits() -> [CommitID] { exchange(&waiting, with: []) }
 
   /// Stages commits as the reconciler does, and assumes that each rollout passes.
   ///
@@ -92,6 +94,7 @@ final class BacklogSimulation {
   func receive(_ commits: [CommitID]) async throws {
     waiting += commits
     while true {
+      try Task.checkCancellation()
       try await readBacklog()
       switch backlog.next() {
       case .apply(let due), .promote(let due):
@@ -142,9 +145,10 @@ final class BacklogSimulation {
     baseline.staging = staging(rules.rollout)
     baseline.freeze = nil
     if freezes != .ignored, let next: CommitID = waiting.last,
-      let freeze: Freeze = try reader.inputs.freeze(under: rules),
+      let freeze = freezes == .predicted
+        ? try? reader.inputs.freeze(under: rules) : try reader.inputs.freeze(under: rules),
       try await reader.inputs.source.facts(of: next).isNewer(
-        than: timestamp(secondsSince1970: freeze.start - 1)) || freezes == .enforced
+        than: timestamp(secondsSince1970: freeze.start - 1)) || freezes != .sinceItsStart
     {
       baseline.freeze = freeze
     }

@@ -85,59 +85,6 @@ public struct CommitReview: Sendable {
     return nil
   }
 
-  /// The way in which a commit would go live.
-  package struct Forecast: Sendable {
-    /// The reasons why it would wait, in the order in which the reconciler meets them.
-    package var waits: [WaitReason] = []
-    /// True if it is a rollback that publishes none of the commits that wait before it.
-    package var isIsolated: Bool = false
-    /// True if it goes live with or after all commits before it.
-    package var isAppliedInOrder: Bool = false
-    /// The diagnostics if it would be refused; otherwise nil.
-    package var errors: [Diagnostic]?
-    /// The reviews without which it would be refused.
-    package var reviewNeeds: [ReviewNeed] = []
-  }
-
-  /// Predicts what the reconciler does with the commit at the tip of its branch.
-  ///
-  /// - Parameter staging: returns the rollout settings, given those of the live commit.
-  package func forecast(
-    of tip: CommitID, after files: LiveFiles,
-    staging: @escaping (RolloutSettings?) -> RolloutSettings?
-  ) async throws -> Forecast {
-    let simulation: BacklogSimulation = simulation(to: tip, after: files)
-    simulation.staging = staging
-    simulation.freezes = .enforced
-    var forecast = Forecast()
-    try await simulation.receive(newCommits(after: files.commit, to: tip))
-    forecast.isAppliedInOrder = simulation.files == LiveFiles(tip)
-    forecast.reviewNeeds = simulation.reviewNeeds(of: tip)
-    if simulation.rollbacks.contains(where: { $0.claim.facts.commit == tip }) {
-      forecast.isIsolated = true
-      return forecast
-    }
-    if let own: WaitingCommit = simulation.backlog.commits.last {
-      forecast.isIsolated = own.isRollback || own.denial != nil
-    }
-    if case .frozen = simulation.waitReason {
-      forecast.waits.append(simulation.waitReason)
-      simulation.freezes = .ignored
-      try await simulation.receive([])
-      forecast.reviewNeeds = simulation.reviewNeeds(of: tip)
-    }
-    guard !simulation.files.reverts.contains(tip),
-      let commit: WaitingCommit = simulation.backlog.commits.last
-    else { return forecast }
-    if commit.errors?.first?.code == .rolloutHeld, let hold = simulation.backlog.holds.all.first {
-      forecast.waits.append(.held(by: hold.commit))
-    } else {
-      forecast.waits.append(simulation.waitReason)
-      forecast.errors = commit.errors
-    }
-    return forecast
-  }
-
   /// Makes a revert's change to the live files, and validates the result.
   ///
   /// - Returns: nil unless the commit says that it is a revert, and its values confirm that.

@@ -33,6 +33,7 @@ final class RecordedRefusals {
 
   private let findings: [CommitID: [RefusalRecord.Finding]]
   private var causes: [Cause] = []
+  private var presumed: Set<CommitID> = []
   /// The refused commit whose cause each later one still has.
   private(set) var culprits: [CommitID: CommitFacts] = [:]
 
@@ -42,6 +43,19 @@ final class RecordedRefusals {
 
   /// The first commit that was refused for a reason that Git doesn't show.
   var firstCommit: CommitFacts? { causes.first?.commit }
+
+  /// Takes the records' word for the refusals among some commits, oldest first. The last one is still validated, since it
+  /// has every cause that remains.
+  func presume(_ commits: [CommitID]) {
+    presumed = Set(commits.filter { findings[$0] != nil }.dropLast())
+  }
+
+  /// Returns nil if a commit has to be validated. A refused revert still shows what the branch has taken back.
+  func presumedErrors(of commit: CommitFacts) -> [Diagnostic]? {
+    guard presumed.contains(commit.commit), !commit.claimsRevert else { return nil }
+    let errors = findings[commit.commit, default: []].compactMap(Self.diagnostic)
+    return errors.isEmpty ? nil : errors
+  }
 
   /// Returns the recorded errors that apply to a commit. Commits must be passed in the order of their branch.
   ///
@@ -63,18 +77,23 @@ final class RecordedRefusals {
   private static func cause(
     of finding: RefusalRecord.Finding, in commit: CommitFacts, tree: SourceTree, keys: KeySpace
   ) -> Cause? {
-    guard storeCodes.contains(where: finding.code.hasPrefix),
-      let code = DiagnosticCode(rawValue: finding.code)
+    guard storeCodes.contains(where: finding.code.hasPrefix), let error = diagnostic(of: finding)
     else { return nil }
-    let start = SourcePosition(line: finding.line, column: finding.column)
-    let span = SourceSpan(file: finding.file, start: start, end: start)
     let secrets: [(key: ConfigPath, item: KeySpace.Item)] = keys.items.filter { _, item in
       item.secret?.value.secrets.contains { _, place in
-        place.file == span.file && place.start.line == start.line
+        place.file == finding.file && place.start.line == finding.line
       } == true
     }.map { ($0.key, $0.value) }
-    return Cause(
-      commit: commit, error: Diagnostic(code, at: span, finding.message, hint: finding.hint),
-      tree: tree, secrets: secrets)
+    return Cause(commit: commit, error: error, tree: tree, secrets: secrets)
+  }
+
+  /// Returns nil for the code of another release.
+  private static func diagnostic(of finding: RefusalRecord.Finding) -> Diagnostic? {
+    let start = SourcePosition(line: finding.line, column: finding.column)
+    return DiagnosticCode(rawValue: finding.code).map {
+      Diagnostic(
+        $0, at: SourceSpan(file: finding.file, start: start, end: start), finding.message,
+        hint: finding.hint)
+    }
   }
 }

@@ -202,9 +202,10 @@ struct Proposal: Sendable {
     }
     switch order.wish {
     case .undo(let point):
-      let planner = RollbackPlanner(
+      var planner = RollbackPlanner(
         for: RollbackRequest(.undo(point)), of: stored, in: repository,
         clock: .system, cache: cache)
+      planner.patience = RollbackPlanner.predictionLimit
       let decision: RollbackPlanner.Decision = try await planner.decide(onto: order.tip) {
         tree, message in
         try commit(.tree(tree), String(message.dropLast()))
