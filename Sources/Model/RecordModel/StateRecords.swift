@@ -59,6 +59,8 @@ public struct RejectionRecord: Hashable, Sendable, Codable {
   package var retriedFrom: CommitID?
   /// The earlier commits that were to share its revision, and whose changes have failed with it.
   package var includes: [CommitID]?
+  /// The signal that has failed its rollout; nil without one, and in records of 0.16.0 and earlier.
+  package var signal: RolloutRecord.Failure.Signal?
 
   public init(by: String, reason: String, time: String) {
     self.by = by

@@ -42,6 +42,7 @@ package struct StoredRollout: Hashable, Sendable {
   ) throws -> StoreTransaction {
     var rejection = RejectionRecord(
       by: failure.by ?? RejectionRecord.monitor, reason: reason, time: time)
+    rejection.signal = failure.signal
     rejection.includes = record.commits.first { $0.commit == failure.commit }?.group?.prefix {
       $0 != failure.commit
     }

@@ -21,6 +21,9 @@ package struct RecentInstance: Hashable, Sendable, Codable {
     case tried
     /// The program has failed on the keys of `position`. The key's creation dates the first such failure.
     case onset
+    /// The program has rejected the live keys of `position`, or failed on them, and has accepted none since. The key has no
+    /// lease, and its creation dates the first such failure.
+    case unresolved
   }
 
   /// The start of a process, as the writer of its entries knows it. The time is in seconds since 1970.
@@ -53,8 +56,10 @@ package struct RecentInstance: Hashable, Sendable, Codable {
   /// True for a sink. Its entry has its own key and no lease.
   package var isPermanent: Bool?
   /// For an end on the live keys: the keys that the program had, and the revision of the store at its start.
-  private(set) var position: ConsumerRecord.Position?
+  package private(set) var position: ConsumerRecord.Position?
   private(set) var startRevision: Int64?
+  /// For `unresolved`: the revision of the keys that had worked before; nil if the process has had none.
+  package private(set) var lastGood: Int64?
   /// For `rejected` and `tried`: the candidate's commit.
   package private(set) var commit: CommitID?
   /// For `rejected`: true if the instance ran well on the live keys afterwards.
@@ -119,6 +124,32 @@ package struct RecentInstance: Hashable, Sendable, Codable {
     return [entry]
   }
 
+  /// Returns the `unresolved` entry of a process; nil unless it rejects the live keys, or has crashed on them as a server.
+  ///
+  /// - Parameter former: the keys that the process had accepted at the last write.
+  static func unresolved(
+    of record: ConsumerRecord, after farewell: ReportTable.Farewell?,
+    formerKeys former: ConsumerRecord.Position?, since start: Start, now: Int64
+  ) -> RecentInstance? {
+    let hasCrashed = record.farewell ?? farewell == .crash && record.isJob != true
+    guard record.hasHadKeys, record.candidate == nil, record.rejected != nil || hasCrashed else {
+      return nil
+    }
+    var entry = RecentInstance(of: record, since: start.time, now: now).in(.unresolved)
+    entry.position = record.rejected ?? record.accepted
+    entry.lastGood = record.rejected == nil ? nil : (record.accepted ?? former)?.revision
+    return entry
+  }
+
+  /// The keys of the program's `unresolved` entries. A restarted process must not overwrite what its predecessor knew.
+  var unresolvedKeys: [String] {
+    [Int64?.none, 0].map { revision in
+      var entry = self.in(.unresolved)
+      entry.lastGood = revision
+      return entry.key
+    }
+  }
+
   mutating func noteIdle(_ record: ConsumerRecord) { idleIn = record.sharedName.name }
 
   private func `in`(_ other: State) -> RecentInstance {
@@ -142,6 +173,7 @@ package struct RecentInstance: Hashable, Sendable, Codable {
     // A person's command must not overwrite or clear what its service has written.
     return Self.key(of: state, program: state == .left ? nil : program, under: prefix)
       + (state == .onset ? "-" + (position?.version ?? "") : "")
+      + (state == .unresolved && lastGood == nil ? "-start" : "")
       + (isInTerminal == true ? "-terminal" : "")
   }
 

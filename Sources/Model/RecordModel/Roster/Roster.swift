@@ -89,6 +89,13 @@ package struct Roster: Sendable {
     entries.map(\.instance).filter { $0.state == state }
   }
 
+  /// The failures that no acceptance has followed, each with the revision at which the first one was written.
+  package var unresolved: [(instance: RecentInstance, since: Int64)] {
+    entries.filter { $0.instance.state == .unresolved }.map {
+      ($0.instance, $0.item.createRevision)
+    }
+  }
+
   /// The instances that have exited after a failure that counts against their candidate.
   package var failedCanaries: [RecentInstance] {
     instances(.rejected).filter(blamesCandidate)

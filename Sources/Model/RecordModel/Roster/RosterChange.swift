@@ -23,19 +23,30 @@ package struct RosterChange: Sendable {
     formerKeys former: ConsumerRecord.Position? = nil, since start: RecentInstance.Start, now: Int64
   ) -> [RosterChange] {
     let versions: Set<String> = Set([former?.version, record.accepted?.version].compactMap(\.self))
-    return RecentInstance.entries(of: record, after: farewell, since: start, now: now).flatMap {
-      entry in
-      var deleted: [String] = []
-      // A finished run, or new keys, clear the program's failure. A server's clean exit doesn't.
-      if entry.state == .completed || entry.state == .running && versions.count == 2 {
-        deleted.append(entry.failureKey)
-      }
-      if ![.running, .ran, .onset].contains(entry.state), entry.isJob != true {
-        deleted.append(entry.slotKey)
-      }
-      return [RosterChange(key: entry.key, entry: entry)]
-        + deleted.map { RosterChange(key: $0, entry: nil) }
+    let entries = RecentInstance.entries(of: record, after: farewell, since: start, now: now)
+    var verdict: [RosterChange] = []
+    if let entry = RecentInstance.unresolved(
+      of: record, after: farewell, formerKeys: former, since: start, now: now)
+    {
+      verdict = [RosterChange(key: entry.key, entry: entry)]
+    } else if record.isHealthy, record.accepted?.revision != former?.revision,
+      let ran = entries.first(where: { $0.state == .ran })
+    {
+      verdict = ran.unresolvedKeys.map { RosterChange(key: $0, entry: nil) }
     }
+    return verdict
+      + entries.flatMap { entry in
+        var deleted: [String] = []
+        // A finished run, or new keys, clear the program's failure. A server's clean exit doesn't.
+        if entry.state == .completed || entry.state == .running && versions.count == 2 {
+          deleted.append(entry.failureKey)
+        }
+        if ![.running, .ran, .onset].contains(entry.state), entry.isJob != true {
+          deleted.append(entry.slotKey)
+        }
+        return [RosterChange(key: entry.key, entry: entry)]
+          + deleted.map { RosterChange(key: $0, entry: nil) }
+      }
   }
 
   /// Returns the change for a sink, which is missed until it is retired, however it ends.

@@ -69,6 +69,7 @@ package struct RosterFeed: Sendable {
         guard
           old == nil || old?.missingSince != nil
             || old?.record.accepted?.revision != record.accepted?.revision
+            || old?.record.rejected?.revision != record.rejected?.revision
         else { continue }
         for change in RosterChange.all(
           for: record, after: nil, formerKeys: old?.record.accepted, since: old?.start ?? now,
