@@ -24,8 +24,9 @@ extension ClusterOptions {
   func session(of client: ConfigClient) -> ClusterSession {
     var session = ClusterSession(reading: client, context: connection.contextName)
     session.address = endpoints
-    session.consumers = { [operatorName] in
-      try await client.readableReports(user: operatorName, consistency: .linearizable).consumers
+    session.instances = { [operatorName] revision, origin in
+      try await client.readableReports(user: operatorName, consistency: .linearizable, at: revision)
+        .instances(in: origin)
     }
     guard !isOtherCluster else { return session }
     session.sync = { [self] source in
@@ -77,6 +78,7 @@ extension ClusterSession {
         ($0.key, $0.value)
       }
     }
+    origin = { try await client.origin() }
     isDenial = { ($0 as? ClientError)?.cause == .permissionDenied }
     latestRevision = { try await client.range(.key(Array(ReservedKeys.sources.utf8))).revision }
     secondsSinceRenewal = { try await client.secondsSinceRenewal(ofLease: $0) }

@@ -55,13 +55,17 @@ struct KeyEditor {
       style: options.color.style())
   }
 
+  func delivery(by route: Delivery.Route) throws -> Delivery {
+    try Delivery(
+      of: .change, by: route, flags: flags, git: options.git, cluster: options.cluster,
+      form: options.form)
+  }
+
   /// Makes the edit on top of the remote's branch, and pushes or proposes it.
   private func publish(by route: Delivery.Route) async throws {
     let editing: EditDelivery = try await EditDelivery(
       request, message: message, sealer: sealer,
-      through: try Delivery(
-        of: .change, by: route, flags: flags, git: options.git, cluster: options.cluster,
-        form: options.form), cache: CompileCache(for: .review))
+      through: try delivery(by: route), cache: CompileCache(for: .review))
     var plan: EditDelivery.Plan = try await editing.plan()
     let emptied: [Readership] = await readers(emptiedBy: plan.edit)
     let handover: Handover = dryRun ? .nothing : try await editing.publish(&plan)
@@ -120,6 +124,11 @@ struct KeyEditor {
     if !message.allowsPrune { report.addedWarnings += guards }
     report.addedWarnings += judged.compilation.diagnostics.filter {
       $0.code == .policyViolation && !report.addedWarnings.contains($0)
+    }
+    if !edit.copiedKeys.isEmpty {
+      // A repository may have no commit yet.
+      try await delivery(by: .currentBranch).checkCopies(
+        of: edit, in: tree, at: try? repository.resolve(), of: repository, cache: cache)
     }
     if !dryRun { try repository.write(files: edit.files, of: edit.tree, replacing: tree) }
     report.printChanges()

@@ -33,6 +33,8 @@ struct SimulatedCluster: ClusterConnection {
     session.visibleItems = { span in
       store.items(under: []).filter { span.contains($0.key) }.map { ($0.key, $0.value) }
     }
+    session.origin = { await store.origin() }
+    session.instances = { _, _ in InstanceReports(consumers: [], rosters: []) { _ in true } }
     session.sync = { source in
       #expect(isCurrent, "another cluster must not be written to")
       await #expect(throws: Never.self) { try await reconcile(source) }

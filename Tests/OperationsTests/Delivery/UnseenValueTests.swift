@@ -77,6 +77,7 @@ import Testing
     let deployment = try await Deployment(.oneSource)
     for files in [row.seen, row.pushed] { try deployment.git.commit(files, "Change") }
     try deployment.git.run("push", "-q")
+    try await deployment.poll()
     try deployment.git.run("reset", "-q", "--hard", "HEAD^")
     let request = KeyRequest(assignments: [.init(key: "/production/db/x", value: row.value)])
     let refusal: OperationError? = await #expect(throws: OperationError.self) {

@@ -79,18 +79,22 @@ extension ConfigClient {
   }
 
   /// Reads as many of the consumers' and relays' records as this user may.
-  package func readableReports(user: String?, consistency: ClientConsistency) async throws
+  ///
+  /// - Parameter revision: 0 for the latest.
+  package func readableReports(
+    user: String?, consistency: ClientConsistency, at revision: Int64 = 0
+  ) async throws
     -> ReadableReports
   {
     let everything: [UInt8] = Array(ReservedKeys.consumers().utf8)
     let all: [ClientItem]? = try await unlessDenied {
-      try await range(.prefix(everything), consistency).items
+      try await range(.prefix(everything), at: revision, consistency).items
     }
     if let all { return ReadableReports(prefixes: [everything], items: all) }
     var reports = ReadableReports(
       prefixes: try await readablePrefixes(under: everything, user: user), items: [])
     for prefix in reports.prefixes {
-      reports.items += try await range(.prefix(prefix), consistency).items
+      reports.items += try await range(.prefix(prefix), at: revision, consistency).items
     }
     return reports
   }

@@ -1,5 +1,6 @@
 import ConfigSyncClient
 package import RecordModel
+package import Records
 
 /// The records under `/.configsync/consumers/` that a user may read.
 package struct ReadableReports: Sendable {
@@ -25,6 +26,12 @@ package struct ReadableReports: Sendable {
       }
       .map { ($0.key, $0.value, $0.createRevision, $0.modRevision) },
       consumers: consumers ?? [])
+  }
+
+  package func instances(in origin: StoreOrigin) -> InstanceReports {
+    InstanceReports(consumers: consumers ?? [], rosters: rosters(in: origin)) { key in
+      covers(ReservedKeys.consumers(of: key.inside))
+    }
   }
 
   package var relays: [RelayRecord] {

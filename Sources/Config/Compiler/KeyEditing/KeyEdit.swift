@@ -98,6 +98,16 @@ package struct KeyEdit: Sendable {
   package var allowsPlaintext: Bool { request.allowsPlaintext }
   package var promotion: Promotion? { request.promotion }
 
+  /// The keys whose values or removals the edit repeats in other keys.
+  package var copiedKeys: [ConfigPath] {
+    guard !files.isEmpty else { return [] }
+    return promotion?.keys
+      ?? request.assignments.compactMap { assignment in
+        guard case .copy(let name) = assignment.value else { return nil }
+        return try? KeyTarget.path(of: name, under: before.settings)
+      }
+  }
+
   /// Describes the keys after the edit; nil if the files have errors.
   package var catalog: KeyCatalog? { KeyCatalog(of: tree, cache: cache) }
 

@@ -93,6 +93,7 @@ package struct EditDelivery {
     let edit: KeyEdit = try repository.edit(tree, for: request, sealer: sealer, cache: cache)
     try checkLists(of: edit)
     try await checkUnseenValues(of: edit)
+    try await delivery.checkCopies(of: edit, in: tree, at: tip, of: repository, cache: cache)
     let keys: [ConfigPath] = edit.diff.changes.isEmpty ? edit.keys : edit.diff.changes.map(\.key)
     var plan = Plan(edit: edit, coverage: ChangeCoverage(of: keys, among: reach), parent: tip)
     guard !edit.files.isEmpty else { return plan }

@@ -50,8 +50,12 @@ package struct ClusterSession: ClusterConnection {
   package var latestRevision: @Sendable () async throws -> Int64 = {
     throw ClusterSession.limitation
   }
-  /// Returns the running instances that the user may see; nil if the user may see none.
-  package var consumers: @Sendable () async throws -> [ConsumerRecord]? = { [] }
+  package var origin: @Sendable () async throws -> StoreOrigin = { StoreOrigin() }
+  /// Returns the reports of the instances that the user may see, as of a revision; 0 is the latest.
+  package var instances:
+    @Sendable (_ revision: Int64, StoreOrigin) async throws -> InstanceReports = { _, _ in
+      InstanceReports(consumers: [], rosters: []) { _ in false }
+    }
   /// Asks a source's reconciler to poll now. Returns nil if it doesn't respond, or if the user may not ask.
   package var sync: @Sendable (_ source: String) async -> SyncRecord.Result? = { _ in nil }
   /// See `SourceStatus.lastPoll`.

@@ -27,7 +27,7 @@ package struct SourceReport: Sendable {
     clone: GitRepository?
   ) {
     self.source = source
-    outcome = SourceOutcome(evidence, under: prefix)
+    outcome = SourceOutcome(evidence, under: [prefix ?? "/"])
     origin = SourceOrigin(of: evidence.status, with: evidence.facts, clone: clone)
     reach = evidence.reach
     isUnrelated = evidence.isUnrelated

@@ -60,12 +60,7 @@ extension Viewer {
     let backup: [StoredItem] =
       readable.contains(key.start) ? try await reader.items(in: key, at: now, limit: 1) : []
     let consumers: [ConsumerRecord] = consumerRecords(in: items)
-    let rosters: [Roster] = Roster.all(
-      in: items.filter {
-        !ledger.origin.hasEnded(key: $0.key, value: $0.content.bytes, modRevision: $0.modRevision)
-      }.map { ($0.key, $0.content.bytes, $0.createRevision, $0.modRevision) },
-      consumers: consumers
-    ).filter { readable.contains(Array($0.prefix.utf8)) }
+    let rosters = rosters(in: items, beside: consumers)
     let started: [ConsumerRecord] = ConsumerRecord.startedOnCandidates(
       in: items.map { ($0.key, $0.content.bytes, $0.lease) }
     ).filter { job in
@@ -79,6 +74,24 @@ extension Viewer {
       backup: backup.first.map { BackupRecord(stored: $0.content.bytes) },
       rosters: try await records.addingCommits(to: rosters, of: sources.map(\.name)),
       strayProcesses: try await records.strayProcesses(among: started))
+  }
+
+  func instanceReports(at revision: Int64) async throws -> InstanceReports {
+    let items = try await consumerItems(at: revision)
+    let consumers = consumerRecords(in: items)
+    return InstanceReports(consumers: consumers, rosters: rosters(in: items, beside: consumers)) {
+      key in
+      readable.covers(KeySpan(prefix: ReservedKeys.consumers(of: key.inside).utf8))
+    }
+  }
+
+  private func rosters(in items: [StoredItem], beside consumers: [ConsumerRecord]) -> [Roster] {
+    Roster.all(
+      in: items.filter {
+        !ledger.origin.hasEnded(key: $0.key, value: $0.content.bytes, modRevision: $0.modRevision)
+      }.map { ($0.key, $0.content.bytes, $0.createRevision, $0.modRevision) },
+      consumers: consumers
+    ).filter { readable.contains(Array($0.prefix.utf8)) }
   }
 
   private func relayRecords(in items: [StoredItem]) -> [RelayRecord] {

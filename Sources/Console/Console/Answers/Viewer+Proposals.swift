@@ -118,6 +118,7 @@ extension Viewer {
       wish, by: author, after: head,
       of: StoredSource(
         status: self.source(named: repository.name).status, records: records))
+    let warnings = try await proposal.warnings + doubts(about: proposal, in: repository)
     let to = Difference.State.proposed(proposal.keys ?? .empty)
     var list = ChangeList(proposal: proposal.keys == nil ? nil : proposal.verdict.facts.commit)
     list.findings = try proposal.verdict.shown(bytes: 15_000)
@@ -125,8 +126,8 @@ extension Viewer {
     if proposal.isRollback, proposal.advice.review != nil {
       list.merging?.append(" From a clone, someone on call needs no review.")
     }
-    if !proposal.warnings.isEmpty {
-      list.note = "Warning: " + proposal.warnings.joined(separator: ". ") + "."
+    if !warnings.isEmpty {
+      list.note = "Warning: " + warnings.joined(separator: ". ") + "."
     }
     list.commits = proposal.commits.map { CommitRow(waiting: $0, in: repository.name) }
     let keys = proposal.changed.map { Array($0.text.utf8) }.filter(visible.contains).sorted {
@@ -134,6 +135,25 @@ extension Viewer {
     }
     return Difference(
       changes: try await differing(keys, from: now, to: to), from: now, to: to, list: list)
+  }
+
+  /// Returns a warning unless the values that an edit copies are live.
+  ///
+  /// - Throws: `ConsoleError` if one is harmful.
+  private func doubts(about proposal: Proposal, in repository: SourceRepository) async throws
+    -> [String]
+  {
+    guard !proposal.writers.isEmpty else { return [] }
+    var session = ClusterSession(records: records)
+    session.origin = { ledger.origin }
+    session.instances = { revision, _ in
+      try await instanceReports(at: revision == 0 ? now : revision)
+    }
+    let found = try await repository.verdict(on: proposal, in: session)
+    if case .harmful = found.verdict {
+      throw ConsoleError(.impossible, "This value can't be copied: \(found.explanation ?? "").")
+    }
+    return [found.explanation].compactMap(\.self)
   }
 
   func opened(_ source: String?) throws -> (repository: SourceRepository, head: LiveFiles) {

@@ -45,6 +45,9 @@ struct Proposal: Sendable {
   /// The reasons why the commit would wait or deserves a second thought.
   private(set) var warnings: [String] = []
 
+  /// The commits that wrote the values which an edit copies.
+  let writers: [ValueWriter]
+
   /// The store's knowledge when the proposal was made.
   let facts: SourceFacts
 
@@ -57,6 +60,9 @@ struct Proposal: Sendable {
     facts = try await stored.facts()
     let (commit, rollback, edit) = try await Proposal.write(
       order, of: stored, in: repository, cache)
+    writers = try await repository.writers(
+      of: edit?.copiedKeys ?? [], in: repository.tree(of: order.tip), at: order.tip,
+      cache: cache.unfiltered)
     purpose = try rollback?.purpose(in: repository) ?? edit?.purpose ?? []
     warnings =
       rollback?.preview.allWarnings ?? edit.map { Proposal.warnings(of: $0, only: order.only) }

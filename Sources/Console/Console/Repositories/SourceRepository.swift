@@ -138,6 +138,16 @@ actor SourceRepository {
     }
   }
 
+  /// Returns the verdict on the values that a proposal copies. It is not kept, since instances change it at any time.
+  func verdict(on proposal: Proposal, in session: ClusterSession) async throws -> CopyVerdict {
+    let writers = proposal.writers
+    return try await inTurn { clone in
+      CopyVerdict.worst(
+        of: try await CopyVerdict.all(on: writers, in: session, clone: clone.repository),
+        on: writers)
+    }
+  }
+
   /// Writes and judges a commit in the clone. The repository itself does not change.
   func prepare(
     _ wish: Proposal.Wish, by author: String, after live: LiveFiles,

@@ -26,11 +26,11 @@ package enum SourceOutcome: Hashable, Sendable {
   /// A later commit carried this one, and its record doesn't say whether all values went live.
   case unknown(revision: Int64)
 
-  /// - Parameter prefix: limits the question to some keys; nil for all.
-  package init(_ evidence: CommitEvidence, under prefix: String? = nil) {
+  /// - Parameter prefixes: limit the question to some keys.
+  package init(_ evidence: CommitEvidence, under prefixes: [String] = ["/"]) {
     // A revision settles the question, since the records of a wait or a refusal may outlast it.
     self =
-      evidence.entry.flatMap { Self.applied(evidence, in: $0, under: prefix) }
+      evidence.entry.flatMap { Self.applied(evidence, in: $0, under: prefixes) }
       ?? Self.unapplied(evidence)
   }
 
@@ -59,10 +59,10 @@ package enum SourceOutcome: Hashable, Sendable {
 
   /// Returns nil for a refused commit of which the revision has only a part.
   private static func applied(
-    _ evidence: CommitEvidence, in entry: AuditEntry, under prefix: String?
+    _ evidence: CommitEvidence, in entry: AuditEntry, under prefixes: [String]
   ) -> SourceOutcome? {
     func asked(_ keys: [String]) -> [String] {
-      keys.filter { KeyPatterns.overlap($0, prefix ?? "/") }
+      keys.filter { key in prefixes.contains { KeyPatterns.overlap(key, $0) } }
     }
     let revision: Int64 = entry.revision
     let status: SourceStatus = evidence.status

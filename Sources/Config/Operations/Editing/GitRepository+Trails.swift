@@ -1,0 +1,52 @@
+package import Compiler
+package import GitSource
+package import RecordModel
+
+/// The commit that has given some keys their present definitions.
+package struct ValueWriter: Sendable {
+  /// Nil for an uncommitted change.
+  let commit: CommitID?
+  let keys: [ConfigPath]
+}
+
+extension GitRepository {
+  /// The most commits that are searched for the origin of a value.
+  private static let searchedCommits: Int = 1_000
+
+  /// Returns the latest first parent that has changed each key's definition. If the search or the clone ends before that, its
+  /// oldest commit stands in.
+  ///
+  /// - Parameter files: those of `tip`, or of a working tree on top of it.
+  package func writers(
+    of keys: [ConfigPath], in files: SourceTree, at tip: CommitID?, cache: CompileCache
+  )
+    async throws -> [ValueWriter]
+  {
+    guard !keys.isEmpty else { return [] }
+    guard var trail = DefinitionTrail(of: keys, in: files, cache: cache) else {
+      return [ValueWriter(commit: nil, keys: keys)]
+    }
+    var found: [ValueWriter] = []
+    var later: CommitID?
+    try await walk(from: tip) { commit, tree in
+      let changed = trail.step(to: tree)
+      if !changed.isEmpty { found.append(ValueWriter(commit: later, keys: changed)) }
+      trail.keys.removeAll(where: changed.contains)
+      later = commit
+      return !trail.keys.isEmpty
+    }
+    return found + (trail.keys.isEmpty ? [] : [ValueWriter(commit: later, keys: trail.keys)])
+  }
+
+  /// Visits a commit and those of its first parents that change the source's directory, until `visit` returns false.
+  func walk(from tip: CommitID?, visit: (CommitID, SourceTree) -> Bool) async throws {
+    let history = DirectoryHistory(of: self)
+    var next = try tip.map(history.nearest)
+    for _ in 0..<Self.searchedCommits {
+      guard let commit = next else { return }
+      try await fill([commit])
+      guard visit(commit, try tree(of: commit)) else { return }
+      next = try history.firstParents(from: commit, until: nil, limit: 2).commits.dropFirst().first
+    }
+  }
+}
