@@ -5,7 +5,8 @@ import Testing
 
 /// Returns the edit that repeats in `prod` the change between two trees. It may add and delete keys.
 func promoting(
-  from old: SourceTree, to new: SourceTree, in current: SourceTree, isAllowed: Bool = true
+  from old: SourceTree, over between: [SourceTree] = [], to new: SourceTree, in current: SourceTree,
+  origin: String? = nil, isAllowed: Bool = true
 )
   throws -> KeyEdit
 {
@@ -17,7 +18,8 @@ func promoting(
   request.allowsNewKeys = isAllowed
   request.allowsDeletion = isAllowed
   request.promotion = try Promotion(
-    of: commit, from: old, to: new, into: "prod", cache: CompileCache())
+    of: Promotion.Commits(through: commit, after: nil, trees: [old] + between + [new]),
+    from: origin, into: "prod", cache: CompileCache())
   return try KeyEdit(request, in: current, cache: CompileCache())
 }
 
@@ -120,6 +122,52 @@ struct PromotionTests {
       try promoting(from: tree(stage: "", prod: ""), to: new, in: new)
     }
     #expect(problem?.description.contains("several environments: prod, stage") == true)
+  }
+
+  @Test func oneOfSeveralEnvironmentsCanBeChosen() throws {
+    let new = tree(stage: "pool: 2", prod: "a: 1")
+    let edit = try promoting(from: tree(stage: "", prod: ""), to: new, in: new, origin: "stage")
+    #expect(edit.diff.changes.map(\.key.text) == ["/prod/api/pool"])
+  }
+
+  @Test(arguments: [("v1", true), ("v2", true), ("v0", false)])
+  func aRangeReplacesTheValuesThatItsEnvironmentHad(found: String, isPromoted: Bool) throws {
+    let trees = ["tag: v1", "tag: v2", "tag: [", "tag: v3"].map {
+      tree(stage: $0, prod: "tag: \(found)")
+    }
+    let edit = try? promoting(from: trees[0], over: Array(trees[1...2]), to: trees[3], in: trees[3])
+    #expect(edit?.diff.changes.map(\.key.text) == (isPromoted ? ["/prod/api/tag"] : nil))
+  }
+
+  @Test(arguments: [("", true), ("beta: off-for-now", false)])
+  func theCommitsOwnDefaultIsNoDivergence(prod: String, isPromoted: Bool) throws {
+    let new = tree(stage: "beta: loud", prod: prod, base: Self.base + "beta: quiet")
+    let edit = try? promoting(from: tree(stage: "", prod: ""), to: new, in: new, origin: "stage")
+    #expect(edit?.diff.changes.map(\.key.text) == (isPromoted ? ["/prod/api/beta"] : nil))
+  }
+
+  @Test(arguments: ["", "pool: 5"])
+  func aRemovedOverrideIsNotHiddenByALayerInBetween(prod: String) throws {
+    let trees = ["pool: 5", ""].map { stage in
+      configuredTree(
+        settings: "layers: {prod: [base, large], stage: [base]}",
+        files: [
+          "base/api.yaml": "pool: 30", "large/api.yaml": "pool: 5",
+          "stage/api.yaml": "host: s\n" + stage,
+          "prod/api.yaml": "host: p\n" + prod,
+        ])
+    }
+    let edit = try promoting(from: trees[0], to: trees[1], in: trees[1])
+    #expect(edit.after.keySpace?[ConfigPath(key: "/prod/api/pool")]?.value == Array("30".utf8))
+  }
+
+  @Test func theLimitIsCheckedBeforeTheDestination() throws {
+    let many = (0...KeyRequest.assignmentLimit).map { "k\($0): 1\n" }.joined()
+    let new = tree(stage: many, prod: "k0: 2")
+    let problem = #expect(throws: EditableFile.Problem.self) {
+      try promoting(from: tree(stage: "", prod: "k0: 2"), to: new, in: new)
+    }
+    #expect(problem?.description.contains("more than 200 keys") == true)
   }
 
   @Test func secretsReferencesAndSharedLayersAreListed() throws {

@@ -45,13 +45,11 @@ public struct RefusalRecord: Hashable, Sendable, Codable {
     self.facts = facts
     findingCount = errors.count
     findings = errors.prefix(RefusalRecord.limit).map { diagnostic in
-      let span = diagnostic.span
-      return Finding(
-        code: diagnostic.code.rawValue, file: span.file, line: span.start.line,
-        column: span.start.column, message: diagnostic.message,
-        endColumn: span.end.line == span.start.line ? span.end.column : nil,
-        hint: diagnostic.hint.map { oneLine($0) },
-        lines: tree?.file(at: span.file).flatMap { RefusalRecord.lines(at: span, of: $0, errors) })
+      var finding = Finding(diagnostic)
+      finding.lines = tree?.file(at: diagnostic.span.file).flatMap {
+        RefusalRecord.lines(at: diagnostic.span, of: $0, errors)
+      }
+      return finding
     }
   }
 
@@ -100,5 +98,17 @@ public struct RefusalRecord: Hashable, Sendable, Codable {
       let text = line.prefix(lineBytes).filter { $0 != 13 }
       return Line(number: index + 1, text: String(decoding: text, as: UTF8.self))
     }
+  }
+}
+
+extension RefusalRecord.Finding {
+  /// Creates a finding that quotes no lines.
+  package init(_ diagnostic: Diagnostic) {
+    let span = diagnostic.span
+    self.init(
+      code: diagnostic.code.rawValue, file: span.file, line: span.start.line,
+      column: span.start.column, message: diagnostic.message,
+      endColumn: span.end.line == span.start.line ? span.end.column : nil,
+      hint: diagnostic.hint.map { oneLine($0) })
   }
 }

@@ -29,9 +29,10 @@ struct KeyEditor {
       }
       try await ForegroundGit.allowingPrompts { try await publish(by: route) }
     } catch let invalid as InvalidEdit {
-      throw failure(of: invalid)
+      throw try RefusedEdit.reporting(
+        failure(of: invalid), with: invalid.compilation.diagnostics, as: options.form)
     } catch {
-      throw CommandFailure.ofDelivery(error)
+      throw try RefusedEdit.reporting(CommandFailure.ofDelivery(error), as: options.form)
     }
   }
 

@@ -8,26 +8,34 @@ struct PromoteCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "promote", abstract: "Repeat a commit's change in another environment.",
     discussion: """
-      Sets and unsets each key that the commit has written in its one environment, as 'set --from' \
-      and 'unset' do. Lists secrets, and keys that changed only through a reference or a shared \
-      layer, and doesn't copy them. To approve a staged rollout, use 'rollout approve'.
+      Sets and unsets each key that the commit or the range has written in one environment, as \
+      'set --from' and 'unset' do. Lists secrets, and keys that changed only through a reference or a \
+      shared layer, and doesn't copy them.
 
       Edits the working tree. With --push or --pull-request, the edit becomes a commit on top of the \
       remote's branch instead.
 
-      Exits with 1, and writes nothing, if a key has changed since the commit, if the commit was \
-      rejected, or if a key's value in the destination is not the one that the commit replaced.
+      Exits with 1, and writes nothing, if a key has changed since, if its value was rejected or rolled \
+      back, or if the destination has diverged. --push also exits with 1 if the value is not live yet, \
+      and with 2 if that is unknown.
 
       Examples:
         configsync promote HEAD --to production --dry-run
         configsync promote 3f2a91c --to production --new --pull-request
+        configsync promote v1.4..HEAD --from staging --to production --push
       """)
 
-  @Argument(help: "The commit: an ID, or a Git name such as HEAD.")
+  @Argument(help: "A commit, such as an ID or HEAD, or the range A..B of the commits after A.")
   var commit: String?
 
   @Option(help: ArgumentHelp("The environment to change.", valueName: "environment"))
   var to: String?
+
+  @Option(
+    help: ArgumentHelp(
+      "The environment whose change is repeated, if the commits change several.",
+      valueName: "environment"))
+  var from: String?
 
   @Flag(help: "Allow keys that the environment doesn't have yet.")
   var new: Bool = false
@@ -55,26 +63,36 @@ struct PromoteCommand: AsyncParsableCommand {
     request.allowsDeletion = delete
     request.allowsPlaintext = allowPlaintext
     request.replacesReferences = true
+    let delivery = try KeyEditor(request, options: options).delivery(
+      by: options.flags.route() ?? .currentBranch)
     do {
-      request.promotion = try await promotion(
-        of: commit, to: String(to.drop { $0 == "/" }.prefix { $0 != "/" }), given: to)
-      var editor = KeyEditor(request, options: options)
-      editor.message.allowsPrune = allowPrune
+      request.promotion = try await promotion(of: commit, to: to, through: delivery)
+    } catch {
+      throw try RefusedEdit.reporting(CommandFailure.ofDelivery(error), as: options.form)
+    }
+    var editor = KeyEditor(request, options: options)
+    editor.message.allowsPrune = allowPrune
+    do {
       try await editor.run()
     } catch let conflicts as Promotion.Conflicts {
-      throw try failure(of: conflicts)
-    } catch {
-      throw CommandFailure.ofDelivery(error)
+      // The search only improves the advice.
+      let start = try? await delivery.startOfRange(resolving: conflicts, cache: CompileCache())
+      throw try failure(of: conflicts, advisingRangeAfter: start)
     }
   }
 
-  private func promotion(of commit: String, to environment: String, given: String) async throws
+  private static func environment(_ given: String, of flag: String) throws -> String {
+    let names = given.split(separator: "/")
+    // The rest of a longer prefix would seem to narrow the promotion.
+    guard names.count == 1 else {
+      throw ValidationError("\(flag) takes the name of an environment, such as production")
+    }
+    return String(names[0])
+  }
+
+  private func promotion(of commit: String, to: String, through delivery: Delivery) async throws
     -> Promotion
   {
-    // The rest of a longer prefix would seem to narrow the promotion.
-    guard given.split(separator: "/").count == 1 else {
-      throw ValidationError("--to takes the name of an environment, such as production")
-    }
     let flags: DeliveryOptions = options.flags
     // Git would take a revision for the start of some commit's ID.
     if commit.count < 7, commit.allSatisfy(\.isNumber),
@@ -84,34 +102,33 @@ struct PromoteCommand: AsyncParsableCommand {
         "each cluster has its own revisions, so name the commit that 'configsync log' shows beside \(commit)"
       )
     }
-    let delivery = try Delivery(
-      of: .change, by: try flags.route() ?? .currentBranch, flags: flags, git: options.git,
-      cluster: options.cluster, form: options.form)
-    let promotion: Promotion = try await delivery.promotion(
-      of: commit, to: environment, cache: CompileCache())
+    let promotion = try await delivery.promotion(
+      of: commit, from: from.map { try Self.environment($0, of: "--from") },
+      to: Self.environment(to, of: "--to"), cache: CompileCache())
     guard promotion.firstKey != nil else {
       for line in promotion.omissionLines { printError(line) }
       throw CommandFailure(
         .no,
-        "nothing was written: \(promotion.commit.commit.short) changes no key that can be promoted")
+        printableLine(
+          "nothing was written: \(promotion.name) changes no key\(from.map { " of " + $0 } ?? "") that can be promoted"
+        ))
     }
     return promotion
   }
 
   /// Prints the three values of each key.
-  private func failure(of conflicts: Promotion.Conflicts) throws -> CommandFailure {
-    struct Conflict: Encodable {
-      let key: String
-      let before, after, found: PrintedValue?
-    }
+  private func failure(of conflicts: Promotion.Conflicts, advisingRangeAfter start: CommitID?)
+    throws
+    -> CommandFailure
+  {
     let promotion: Promotion = conflicts.promotion
     let origin: String = promotion.origin ?? ""
-    let rows: [Conflict] = conflicts.rows.map { row in
-      Conflict(
-        key: row.key.text, before: row.before.map { PrintedValue($0) },
-        after: row.after.map { PrintedValue($0) }, found: row.found.map { PrintedValue($0) })
-    }
-    try options.form.show(["conflicts": rows]) {
+    var refused = RefusedEdit(
+      message:
+        "nothing was written: \(promotion.destination) has another value than \(origin) had before \(promotion.name). "
+        + advice(for: conflicts, rangeAfter: start))
+    refused.conflicts = conflicts.rows.map(RefusedEdit.Conflict.init)
+    try options.form.show(refused) {
       let labels: [String] = [origin + " before", origin + " after", promotion.destination]
       let width: Int = labels.map(\.count).max() ?? 0
       for row in conflicts.rows {
@@ -123,11 +140,29 @@ struct PromoteCommand: AsyncParsableCommand {
         }
       }
     }
-    return CommandFailure(
-      .no,
-      printableLine(
-        "nothing was written: \(promotion.destination) has another value than \(origin) had before \(promotion.commit.commit.short). "
-          + "Copy the keys that you want with 'configsync set KEY --from KEY'"))
+    return CommandFailure(.no, printableLine(refused.message))
+  }
+
+  private func advice(for conflicts: Promotion.Conflicts, rangeAfter start: CommitID?) -> String {
+    let promotion = conflicts.promotion
+    let (origin, destination) = (promotion.origin ?? "", promotion.destination)
+    if let start {
+      return "It has an earlier value of \(origin). To promote all changes since then, run "
+        + "'configsync promote \(start.short)..\(promotion.commit.commit.short) --from \(Quoting.shell(origin)) --to \(Quoting.shell(destination))'"
+    }
+    let lists = conflicts.rows.filter { !$0.isScalar }.map(\.key.text)
+    let steps = [
+      conflicts.rows.first { $0.isScalar && $0.after != nil }.map {
+        "To replace a value, run 'configsync set \(Quoting.shell($0.key.text)) --from \(Quoting.shell($0.origin.text))'"
+      },
+      conflicts.rows.first { $0.isScalar && $0.after == nil }.map {
+        "To remove a key, run 'configsync unset \(Quoting.shell($0.key.text)) --delete'"
+      },
+      lists.isEmpty
+        ? nil
+        : "Edit \(shortList(of: lists)) in its file, since the other items may belong to \(destination)",
+    ]
+    return steps.compactMap(\.self).joined(separator: ". ")
   }
 }
 

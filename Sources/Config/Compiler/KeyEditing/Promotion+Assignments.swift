@@ -2,7 +2,7 @@ package import ConfigModel
 
 /// The checks of a promotion against the files that it is about to edit.
 extension Promotion {
-  /// The keys whose value in the destination is not the one that the commit has replaced.
+  /// The keys in which the destination has diverged.
   package struct Conflicts: Error {
     /// Each value is as it is written, and nil where the key has none.
     package struct Row: Sendable {
@@ -10,6 +10,16 @@ extension Promotion {
       package let before: VisibleValue?
       package let after: VisibleValue?
       package let found: VisibleValue?
+      /// The key in the environment that the change comes from.
+      package let origin: ConfigPath
+      /// False for a list or a map, whose other items may belong to their environment.
+      package let isScalar: Bool
+      let written: ConfigValue?
+
+      /// Returns true if the other environment had the destination's value in the present version of a trail.
+      package func isBehind(at trail: DefinitionTrail) -> Bool {
+        Promotion.isSame(trail.value(of: origin), written)
+      }
     }
 
     package let promotion: Promotion
@@ -23,11 +33,7 @@ extension Promotion {
     all: [KeyRequest.Assignment], newKeys: [ConfigPath]
   ) {
     let environments = Environments(of: explainer)
-    guard environments.names.contains(destination) else {
-      throw EditableFile.Problem(
-        "there is no environment '\(destination)'. The environments are: \(shortList(of: environments.names, limit: 10))"
-      )
-    }
+    try environments.checkExists(destination)
     // A value that its own environment has given up must not spread, whatever the destination has.
     try checkOrigin(in: explainer)
     var (all, newKeys, conflicts) = ([KeyRequest.Assignment](), [ConfigPath](), [Conflicts.Row]())
@@ -38,14 +44,14 @@ extension Promotion {
       let found: State = explainer.state(of: key)
       // A repeated promotion, or one after `set` has resolved a conflict, must not conflict with itself.
       if Self.isSame(found.written, change.after.written) { continue }
-      if change.isRemoval, explainer.ownValue(of: key) == nil { continue }
+      // An inherited value can't be deleted here, which `checkResult` reports.
+      if change.isRemoval, change.after.published == nil, explainer.ownValue(of: key) == nil {
+        continue
+      }
       guard found.written?.hasSecret != true else {
         throw KeyTarget.secrecy(of: key, definedBy: explainer.definition(of: key))
       }
-      guard
-        Self.isSame(found.written, change.before.written)
-          || Self.isSame(found.published, change.before.published)
-      else {
+      guard change.mayReplace(found) else {
         let states: [State] = [change.before, change.after, found]
         // A reference to a secret is no plaintext, but the value that it has replaced may be.
         let shown: [VisibleValue?] = states.map { state in
@@ -53,11 +59,14 @@ extension Promotion {
             at: key, beside: state.published?.hasSecret == true ? [] : states.map(\.published))
         }
         conflicts.append(
-          Conflicts.Row(key: key, before: shown[0], after: shown[1], found: shown[2]))
+          Conflicts.Row(
+            key: key, before: shown[0], after: shown[1], found: shown[2], origin: change.key,
+            isScalar: states.allSatisfy { $0.published?.isCollection != true },
+            written: found.written))
         continue
       }
       if found.published == nil { newKeys.append(key) }
-      all.append(try assignment(of: change, to: key))
+      all.append(try assignment(of: change, to: key, in: explainer))
     }
     guard conflicts.isEmpty else { throw Conflicts(promotion: self, rows: conflicts) }
     return (all, newKeys)
@@ -71,7 +80,7 @@ extension Promotion {
         (explainer.keySpace.value(at: key) == nil) != (change.after.published == nil)
       else { continue }
       throw EditableFile.Problem(
-        "removing its own definition would not \(change.after.published == nil ? "delete" : "keep") '\(key)', as \(commit.commit.short) did with '\(change.key)'. Edit the file"
+        "removing its own definition would not \(change.after.published == nil ? "delete" : "keep") '\(key)', as \(name) did with '\(change.key)'. Edit the file"
       )
     }
   }
@@ -83,11 +92,12 @@ extension Promotion {
     guard !changed.isEmpty else { return }
     throw EditableFile.Problem(
       "\(shortList(of: changed)) no longer \(changed.count == 1 ? "has the value" : "have the values") of \(commit.commit.short), or that commit is not merged. "
-        + "Promote the commit with the current value, or copy that with 'configsync set KEY --from KEY'"
+        + "Promote a range that ends with the current value, such as \((start ?? commit.parents.first)?.short ?? "COMMIT")..HEAD"
     )
   }
 
-  private func assignment(of change: Change, to key: ConfigPath) throws(EditableFile.Problem)
+  private func assignment(of change: Change, to key: ConfigPath, in explainer: Explainer)
+    throws(EditableFile.Problem)
     -> KeyRequest.Assignment
   {
     guard
@@ -97,11 +107,29 @@ extension Promotion {
         "'\(change.key)' changes between a value and a map, which only an edit of \(destination)'s file can repeat"
       )
     }
-    guard !change.isRemoval else { return KeyRequest.Assignment(key: key.text, value: .unset) }
+    // The destination may have a layer in between, whose value it would get instead.
+    if change.isRemoval,
+      change.after.published == nil
+        || Self.isSame(explainer.inheritedValue(of: key), change.after.written)
+    {
+      return KeyRequest.Assignment(key: key.text, value: .unset)
+    }
     guard change.after.published != nil else {
       throw EditableFile.Problem(
         "a null removes '\(change.key)', which only an edit of \(destination)'s file can repeat")
     }
     return KeyRequest.Assignment(key: key.text, value: .copy(from: change.key.text))
   }
+}
+
+extension Environments {
+  func checkExists(_ name: String) throws(EditableFile.Problem) {
+    guard !names.contains(name) else { return }
+    throw EditableFile.Problem(
+      "there is no environment '\(name)'. The environments are: \(shortList(of: names, limit: 10))")
+  }
+}
+
+extension ConfigValue {
+  fileprivate var isCollection: Bool { if case .sequence = content { true } else { isMap } }
 }
