@@ -14,7 +14,7 @@ package struct Admission {
   private let check: ChangeCheck
   private var granted: Set<Excuse>
   private var harmless: [Diagnostic]
-  private var authorship: Authorship = Authorship()
+  private var authorship: Authorship = .init()
   /// The diagnostics that take the place of settled objections and mistakes; nil if nothing is shown.
   private var settled: [Diagnostic: Diagnostic?] = [:]
 

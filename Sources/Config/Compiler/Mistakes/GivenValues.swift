@@ -5,11 +5,11 @@ final class GivenValues {
   let old: AddedMistakes.Side
   let new: AddedMistakes.Side
   let changes: [KeySpaceDiff.Change]
-  private(set) lazy var before: Explainer = Explainer(
+  private(set) lazy var before: Explainer = .init(
     tree: old.tree, settings: old.settings, keySpace: old.keySpace)
-  private(set) lazy var after: Explainer = Explainer(
+  private(set) lazy var after: Explainer = .init(
     tree: new.tree, settings: new.settings, keySpace: new.keySpace)
-  private(set) lazy var environments: Environments = Environments(of: before)
+  private(set) lazy var environments: Environments = .init(of: before)
   private lazy var byKey: SortedMap<ConfigPath, KeySpaceDiff.Change> = SortedMap(
     changes.filter { !new.settings.delegated.contains($0.key) }.map { (key: $0.key, value: $0) })
 
