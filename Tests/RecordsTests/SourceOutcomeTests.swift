@@ -31,6 +31,30 @@ struct SourceOutcomeTests {
     #expect(try await outcome(1) == .stopped(revision: revision, reason: "rewritten"))
   }
 
+  @Test func allReadsOfAnOutcomeAreAtOneRevision() async throws {
+    /// A store whose revision rises with each request.
+    actor BusyStore: RecordStore {
+      let store: MemoryRecords
+      private(set) var revisions: [Int64?] = []
+
+      init(_ store: MemoryRecords) { self.store = store }
+
+      func author(of key: [UInt8], at revision: Int64) -> String? { nil }
+
+      func records(matching query: RecordQuery) -> RecordPage {
+        revisions.append(query.revision)
+        let page = store.records(matching: query)
+        return RecordPage(
+          records: page.records, count: page.count, revision: Int64(100 + revisions.count))
+      }
+    }
+    let revision = try store.apply(1)
+    let busy = BusyStore(store)
+    #expect(
+      try await RecordReader(busy).outcome(of: id(1).text, in: "app") == .live(revision: revision))
+    #expect(await Set(busy.revisions.dropFirst()) == [101])
+  }
+
   @Test func aRefusalOrRejectionCountsUnlessTheCommitWasApplied() async throws {
     try store.refuse(1)
     try store.reject(2)

@@ -54,7 +54,18 @@ rollout /staging/api/ --at-least 1
 configsync set staging/api/pool 777 >/dev/null && git commit -qam 'Still too many' && sync_up
 says 1 rejected rollout /staging/api/
 says 1 'was rejected by picky-1' configsync promote HEAD --to production
-git revert --no-edit HEAD >/dev/null && sync_up && stop picky
+stop picky
+says 1 'was rejected by picky-1' configsync set production/api/pool --from staging/api/pool
+same "$(configsync promote HEAD --to production -o json 2>/dev/null | jq -c '[.pushed, .live]' || true)" '[false,false]'
+git revert --no-edit HEAD >/dev/null && sync_up
+
+behind=$(git rev-parse --short=9 HEAD)
+for pool in 6 7; do configsync set staging/api/pool $pool >/dev/null && git commit -qam "Pool $pool"; done
+says 1 "promote $behind..$(git rev-parse --short=9 HEAD) --from staging --to production" configsync promote HEAD --to production
+git push -q
+says 2 'has never been seen' configsync promote "$behind.." --to production --push
+sync_up
+says 0 '5 → 7' configsync promote "$behind.." --to production --push --dry-run
 
 says 0 'add --new' configsync set production/api/pull Always --shared
 says 0 'also the default (base/api.yaml:3)' configsync set production/api/pull Always --shared --new

@@ -65,10 +65,13 @@ extension Deployment {
     }
   }
 
-  func rollBack(_ request: RollbackRequest, isNarrowed: Bool = false) async throws
+  func rollBack(
+    _ request: RollbackRequest, isNarrowed: Bool = false, waiting: Delivery.Waiting = .untilLive
+  ) async throws
     -> DeliveryOutcome
   {
-    let delivery: Delivery = delivery(of: .rollback, isNarrowed: isNarrowed)
+    var delivery = delivery(of: .rollback, isNarrowed: isNarrowed)
+    delivery.waiting = waiting
     let rollback = try await RollbackDelivery(
       request, for: RollbackDelivery.resolve(through: delivery) { _ in request }, through: delivery)
     var decision: RollbackPlanner.Decision = try await rollback.plan { _ in "rollback" }
@@ -148,5 +151,14 @@ extension Deployment {
       .string, file.binding(.value, at: path),
       [.init(keyID: 1, wrappedKey: Array(repeating: 0, count: 80))]
     ) { _ in Array(repeating: 0, count: 48) }
+  }
+}
+
+/// Returns the exit code of a command that returns true once it has succeeded; nil if it is still waiting.
+func exitCode(of command: () async throws -> Bool) async throws -> Int? {
+  do {
+    return try await command() ? 0 : nil
+  } catch let error as OperationError {
+    return error.kind == .refused ? 1 : 2
   }
 }

@@ -165,14 +165,6 @@ import Testing
     for commit in merged { #expect(try await wait(for: commit) == 0) }
   }
 
-  private func exitCode(of wait: () async throws -> Bool) async throws -> Int? {
-    do {
-      return try await wait() ? 0 : nil
-    } catch let error as OperationError {
-      return error.kind == .refused ? 1 : 2
-    }
-  }
-
   private func mergeOverriddenDefault(in deployment: Deployment) throws -> CommitID {
     let git: GitFixture = deployment.git
     try git.run("switch", "-qc", "topic")

@@ -37,7 +37,7 @@ struct SimulatedCluster: ClusterConnection {
     session.instances = { _, _ in InstanceReports(consumers: [], rosters: []) { _ in true } }
     session.sync = { source in
       #expect(isCurrent, "another cluster must not be written to")
-      await #expect(throws: Never.self) { try await reconcile(source) }
+      await #expect(throws: Never.self) { _ = try await reconcile(source) }
       return SyncRecord.Result(request: 1, finishedAt: "", outcome: .synced)
     }
     return try await body(session)
@@ -74,7 +74,8 @@ struct SimulatedCluster: ClusterConnection {
       status: #require(records.status(of: name)), records: records, store: store)
   }
 
-  func reconcile(_ source: String) async throws {
+  @discardableResult
+  func reconcile(_ source: String) async throws -> ReconcileReport {
     var options = ReconcileOptions(name: source)
     options.scope = source == "whole" ? .whole : SourceScope(only: try KeyFilter(["/\(source)/"]))
     options.isRepeated = true
@@ -82,7 +83,7 @@ struct SimulatedCluster: ClusterConnection {
       all.map { _ in .success(OpenedSecret(Plaintext("opened".utf8))) }
     }
     secrets.repository = Settings().name
-    _ = try await SourceReconciler(
+    return try await SourceReconciler(
       source: GitConfigSource(GitRepository(repository), branch: "main"), target: store,
       clock: .system, secrets: secrets
     ).run(options)

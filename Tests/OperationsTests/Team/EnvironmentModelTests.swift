@@ -54,6 +54,7 @@ import Testing
       isSettled = try await compareKeys(in: team)
     }
     for source in team.filteredSources {
+      SourceModelTests.report(source.outcomes)
       try checkIsolation(of: source, in: team)
       if isSettled { try await compareAuthors(of: source, in: team) }
     }

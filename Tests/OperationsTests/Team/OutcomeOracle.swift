@@ -1,9 +1,13 @@
+import Compiler
 import Foundation
+import GitSource
 import RecordModel
 import Records
 import StoreModel
 import TestSupport
 import Testing
+
+@testable import Operations
 
 /// Compares the outcome of each commit with what Git and the live values show. It reads no record.
 ///
@@ -21,12 +25,22 @@ final class OutcomeOracle {
   private let source: String
   private let store: VersionedStore
   private let publishes: (_ file: String) -> Bool
+  private let cache: CompileCache = .init()
   private var changes: [String: Change] = [:]
   /// The values of each revision so far, including those that a restore has lost.
   private var history: [Set<String>] = []
   private var lastRead: Int64 = 0
   /// The commits that a new or restored store need not know.
   private var forgotten: Set<String> = []
+  /// The commits with new values, and those of them whose outcome the values have decided at some step.
+  private var examined: Set<String> = []
+  private var decided: Set<String> = []
+  private var checkedCopies: Int = 0
+
+  /// The extent of the checks so far, for a long run.
+  var summary: String {
+    "oracle of \(source): \(examined.count) commits, \(examined.count - decided.count) skipped, \(checkedCopies) copies refused"
+  }
 
   init(
     for source: String, in store: VersionedStore, publishing publishes: @escaping (String) -> Bool
@@ -66,6 +80,7 @@ final class OutcomeOracle {
       let change: Change = try change(of: commit, in: team)
       defer { if change.merged.isEmpty { writtenLater.formUnion(change.added) } }
       guard !change.added.isEmpty else { continue }
+      examined.insert(commit)
       let outcome: SourceOutcome = try await records.outcome(
         of: commit, in: source, searching: .after(0))
       guard
@@ -77,12 +92,41 @@ final class OutcomeOracle {
             && writtenLater.isDisjoint(with: change.added),
           isKnown: !forgotten.contains(commit))
       else { continue }
+      decided.insert(commit)
       if (outcome.liveRevision != nil) != isLive {
         let log: String = try team.git.run("log", "--graph", "--format=%h %s", "-n20", "main")
         try #require(
           (outcome.liveRevision != nil) == isLive,
           "\(source), \(commit): \(outcome), but \(change)\n\(log)")
       }
+    }
+    try await checkCopies(from: team)
+  }
+
+  /// Checks that `promote` and `set --from` would push none of the branch's values that the store lacks.
+  private func checkCopies(from team: Team) async throws {
+    let repository = try team.repository()
+    let tip = try repository.resolve("main")
+    let files = try repository.tree(of: tip)
+    let live = store.values()
+    let missing = (compileValues(files, cache: cache).keySpace ?? .empty).items.filter {
+      key, item in
+      // A reference and a secret are not copied by their values, and a document only by its fields.
+      let value = String(decoding: item.value, as: UTF8.self)
+      return value.hasPrefix("value") && item.secret == nil
+        && live[key.text].map { $0 != value } == true
+    }.map(\.key)
+    var session = ClusterSession(records: RecordReader(store))
+    session.origin = { [store] in await store.origin() }
+    session.instances = { _, _ in InstanceReports(consumers: [], rosters: []) { _ in true } }
+    let writers = try await repository.writers(of: missing, in: files, at: tip, cache: cache)
+    guard !writers.isEmpty else { return }
+    for (keys, answer) in try await CopyVerdict.all(on: writers, in: session, clone: repository) {
+      checkedCopies += keys.count
+      guard answer.verdict == .live else { continue }
+      let log = try team.git.run("log", "--graph", "--format=%h %s", "-n20", "main")
+      let writer = writers.first { $0.keys.contains(keys[0]) }?.commit?.short ?? ""
+      Issue.record("\(source) lacks the values that \(writer) gave \(keys)\n\(log)")
     }
   }
 

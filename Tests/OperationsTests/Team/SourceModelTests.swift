@@ -17,13 +17,18 @@ import Testing
 /// 7. The CLI and the console name the same live commit, and plan the same rollback.
 /// 8. No diff, plan, preview, diagnostic, record or history has a secret.
 /// 9. After a restore or a rebuild, the source is lagging until it has the values from before.
-/// 10. After every step, each commit's outcome agrees with `OutcomeOracle`.
+/// 10. After every step, each commit's outcome agrees with `OutcomeOracle`, and no value that the store lacks can be promoted.
 @Suite(.onSeparateThreads) struct SourceModelTests {
   static let first: Int = setting("MODEL_FIRST") ?? 1
   static let seeds: Int = setting("MODEL_SEEDS") ?? 6
 
   static func setting(_ name: String) -> Int? {
     ProcessInfo.processInfo.environment[name].flatMap { Int($0) }
+  }
+
+  /// Prints the extent of an oracle's checks in a long run.
+  static func report(_ oracle: OutcomeOracle) {
+    if setting("MODEL_SEEDS") != nil { print(oracle.summary) }
   }
 
   @Test func aRevertEndsAHoldAlthoughItsDocumentHasChanged() async throws {
@@ -53,6 +58,7 @@ import Testing
         try await team.takeRandomStep(number: number)
         try await team.outcomes.check(team)
       }
+      Self.report(team.outcomes)
     } catch {
       Issue.record(
         "seed \(seed), \(team.lastIncident): \(error is ExpectationFailedError ? "see above" : "\(error)")"
