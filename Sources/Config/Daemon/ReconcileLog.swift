@@ -92,7 +92,7 @@ private final class ReconcileLog: Sendable {
     case .failed(let error, let pause):
       logger.warning(
         "reconciliation failed", metadata: ["error": "\(error)", "retry": "\(pause.roundedText)"])
-    case .finished(let report) where report.rollout != nil: break
+    case .finished(let report) where report.rollout != nil || report.awaitsAnswers: break
     case .finished(let report):
       logger.debug(Self.synced, metadata: ["head": "\(report.head?.short ?? "none")"])
     case .resting(let holder):

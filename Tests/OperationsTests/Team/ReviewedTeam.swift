@@ -151,7 +151,7 @@ final class ReviewedTeam {
       daemon = reconciler
       options.isRepeated = true
     }
-    let report: ReconcileReport = try await reconciler.run(options)
+    let report = try await run(reconciler, options)
     for item in store.writes
     where !ReservedKeys.contains(item.key) && !item.key.starts(with: "/prod/free".utf8) {
       let value = String(decoding: item.value, as: UTF8.self)
@@ -161,6 +161,21 @@ final class ReviewedTeam {
       Issue.record("\(value) went live without an approval:\n\(history)")
     }
     return report
+  }
+
+  /// Runs again after each question to the provider, as the loop does.
+  private func run(_ reconciler: SourceReconciler, _ options: ReconcileOptions) async throws
+    -> ReconcileReport
+  {
+    var revisions = [Int64]()
+    while true {
+      let earlier = reconciler.provider?.inquiry.task
+      var report = try await reconciler.run(options)
+      revisions += report.revisions
+      report.revisions = revisions
+      guard let task = reconciler.provider?.inquiry.task, task != earlier else { return report }
+      await task.value
+    }
   }
 
   /// Returns the status that the reconciler's check gives the open pull request.

@@ -165,6 +165,9 @@ public struct ReconcileReport: Sendable {
   /// The latest waiting commit that concerns the source; nil unless the source is held.
   var latestConcerning: CommitID?
 
+  /// True if the Git provider's answers are about to cause another run.
+  package var awaitsAnswers: Bool { waitReason == .review(.answers) }
+
   /// True if a freeze is all that holds the source, and it holds no commit that concerns it.
   package var isFreezeIdle: Bool {
     state.kind == .frozen && hasOnlyUnrelatedCommits && obstacle == nil && staleness == nil

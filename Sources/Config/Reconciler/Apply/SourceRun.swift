@@ -18,6 +18,8 @@ final class SourceRun {
     _ reconciler: SourceReconciler, _ options: ReconcileOptions, _ reader: StateReader,
     to opening: SourceReconciler.Opening, from actual: ActualState
   ) {
+    var options = options
+    options.name = opening.name
     inputs = RunInputs(
       source: reconciler.source, cache: reconciler.cache(for: options), clock: reconciler.clock,
       options: options,

@@ -96,15 +96,15 @@ final class StepRunner {
           reason: "the restored store lacks no commit that was live", time: inputs.now))
     case .cancelOverride:
       try await reportRefusals(among: backlog.commits[...])
-      try await cancelOverride()
+      try await store.cancelOverride(by: inputs)
     case .refuse(let revision, let error):
       observer.reader.refuse(revision, for: [error], given: [.retry(at: .zero)])
-    case .setHeld(let isHeld):
-      try await store.write(
-        suspension(
-          isHeld, because: "\(isHeld ? "no" : "a") valid commit includes the emergency rollback"))
+    case .setHeld(let isHeld): try await store.setHeld(isHeld, by: inputs)
     case .rollout(let action): try await perform(action, in: backlog)
     case .ask(let question): try await observer.reader.ask(question)
+    // A first sync has nothing to roll back, and a later run would not know that it is one.
+    case .wait(.review(.answers)) where backlog.baseline.isFirstSync:
+      await observer.reader.waitForAnswers(about: backlog)
     case .wait(let reason):
       try await wait(for: reason, in: backlog)
       return false
@@ -245,33 +245,11 @@ final class StepRunner {
       try await refuse(publication.facts, for: refusal.errors)
       report.waitReason = .refused
       guard store.actual.mode == .overridden else { return try await observer.abandon(catchUp) }
-      try await cancelOverride()
+      try await store.cancelOverride(by: inputs)
       return false
     }
     try await store.write(observer.lostSuspension.take())
     return true
-  }
-
-  /// Puts back the hold that `resume --force` has lifted, so that no later commit passes it unasked.
-  private func cancelOverride() async throws {
-    var record: SuspensionRecord? = suspension(
-      true, because: "'resume --force' could not apply the latest commit, \(inputs.tip.short)")
-    if store.actual.liveFiles?.isAhead == true {
-      record?.emergency?.release = .onAgreement
-    } else {
-      record?.emergency = nil
-      record?.needsForce = true
-    }
-    try await store.write(record)
-  }
-
-  private func suspension(_ isSuspended: Bool, because reason: String) -> SuspensionRecord? {
-    var record: SuspensionRecord? = store.actual.suspension
-    record?.isSuspended = isSuspended
-    record?.by = "configsync"
-    record?.time = inputs.now
-    record?.reason = reason
-    return record
   }
 
   /// Checks a revision against the store as it is now, and writes it.

@@ -33,17 +33,17 @@ struct Backlog {
     for revision in revisions where !revision.passesAtOnce {
       if let error: Diagnostic = revision.exposure { return .refuse(revision, error) }
     }
-    let isReady: Bool = revisions.first.map { $0.passesAtOnce || rollout.hasPassed } ?? false
+    let isReady: Bool =
+      reviews.phase != .awaitingVerdict
+      && revisions.first.map { $0.passesAtOnce || rollout.hasPassed } == true
     let rollback: Step? = firstRollback
     if !isReady, let rollback { return rollback }
-    // A rollback must not depend on the Git provider.
-    if rollback == nil, let question = question(before: isReady ? revisions.first : nil) {
-      return .ask(question)
-    }
+    if rollback == nil, let question = reviews.question { return .ask(question) }
     // Without a live commit, each later one would be compared with its parent, and so pass for reviewed.
     if baseline.files == nil, let wait: ReviewWait = reviews.wait { return .wait(.review(wait)) }
     if baseline.hasOutage { return .wait(.outage) }
     if let freeze: Freeze = baseline.freeze { return .wait(.frozen(freeze)) }
+    if reviews.phase != .answered, !isReady { return .wait(.review(reviews.wait ?? .answers)) }
     if baseline.mayEndRestore, holds.all.isEmpty, commits.allSatisfy(\.wasNeverLive) {
       return .endRestore
     }
@@ -65,9 +65,8 @@ struct Backlog {
 
   /// Returns the first revision, and those after it whose way it can't change.
   private func applicable(of revisions: [PendingRevision]) -> [PendingRevision] {
-    let hasRollback: Bool = firstRollback != nil
     let count: Int = zip(revisions, revisions.dropFirst()).prefix {
-      !$0.endsBatch && $1.folders.isEmpty && (hasRollback || !followsUnasked($1))
+      !$0.endsBatch && $1.folders.isEmpty
     }.count
     // The last revisions of an incomplete backlog may be taken back by commits that it lacks.
     return Array(revisions.prefix(1 + (isComplete ? count : count / 2)))

@@ -92,14 +92,15 @@ final class BacklogCache: @unchecked Sendable {
   }
 
   /// Discards the results that a new answer of the Git provider may change. A valid commit stays valid.
-  func enter(reviewGeneration generation: Int) {
-    guard exchange(&reviewGeneration, with: generation) != generation else { return }
+  func enter(_ facts: ReviewFacts) {
+    let earlier = exchange(&reviewGeneration, with: facts.generation)
+    guard earlier != facts.generation else { return }
     keepResults { _, result in
       switch result {
       case .valid: true
       // Another commit of its pull request may have the consent.
       case .invalid(let errors, _): errors.allSatisfy { $0.code.waiver == nil }
-      case .doubted: false
+      case .doubted(let doubt): !facts.mayEnd(doubt, since: earlier)
       }
     }
     rollbacks = rollbacks.filter { $0.value.revert?.verdict.doubt == nil }

@@ -45,7 +45,7 @@ extension BacklogReader {
     cache.rollbacks[revert.claim.facts.commit] = (nil, premises + revert.verdict.premises)
   }
 
-  private func claim(of commit: CommitID, after head: CommitID) async throws -> (
+  func claim(of commit: CommitID, after head: CommitID) async throws -> (
     facts: CommitFacts, claim: RevertClaim?
   ) {
     if let known = cache.claims[commit] { return known }

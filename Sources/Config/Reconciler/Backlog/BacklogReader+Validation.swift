@@ -46,6 +46,12 @@ extension BacklogReader {
       commit.standing = .refused([error])
     } else if let errors = recorded.presumedErrors(of: facts) {
       commit.standing = .refused(errors)
+    } else if let doubt = chain.undecided, lacksAnswer(about: doubt),
+      try await claim(of: id, after: baseline.files?.commit ?? id).claim == nil
+    {
+      // Only a revert can end the doubt before the answer does.
+      commit.standing = .undecided
+      commit.doubt = doubt
     } else if try await isPartial(id, after: chain) {
       commit.standing = .partial
       commit.doubt = nil

@@ -76,16 +76,6 @@ final class BacklogReader {
     backlog.rollout.record = rollout
     guard baseline.mode != .suspended, baseline.restoring == nil else { return backlog }
     cache.enter(baseline.files)
-    cache.enter(reviewGeneration: inputs.reviews.provider?.cache.facts.generation ?? 0)
-    try await read(waiting, into: &backlog, history: history)
-    addReviews(to: &backlog)
-    return backlog
-  }
-
-  private func read(
-    _ waiting: ArraySlice<CommitID>, into backlog: inout Backlog, history: LiveHistory
-  ) async throws {
-    let baseline: Baseline = backlog.baseline
     if baseline.staging == nil {
       cache.states = cache.states.filter { $0.key.commit == baseline.files?.commit }
     }
@@ -97,14 +87,24 @@ final class BacklogReader {
     if !isReplay, let files: LiveFiles = baseline.files {
       backlog.commits = try await findRollbacks(among: waiting, on: files, baseline, history)
     }
-    guard baseline.freeze == nil, !baseline.hasOutage else { return }
-    backlog.staging = baseline.staging.map {
-      Staging(settings: $0, foreign: validator?.store.actual.ownership.foreign ?? [])
+    let next = isReplay ? waiting.prefix(1) : waiting
+    var awaited: CommitID?
+    if baseline.freeze == nil, !baseline.hasOutage {
+      backlog.staging = baseline.staging.map {
+        Staging(settings: $0, foreign: validator?.store.actual.ownership.foreign ?? [])
+      }
+      awaited = firstAwaited(among: next, in: backlog)
+      backlog.isComplete = awaited == nil
+      let answered = awaited == nil ? waiting : waiting.prefix { $0 != awaited }
+      if !answered.isEmpty {
+        try await examine(
+          answered, into: &backlog, history: history,
+          limit: isReplay ? nil : BacklogLimits.lookahead)
+        backlog.stored = storedValues(in: backlog)
+      }
     }
-    guard !waiting.isEmpty else { return }
-    try await examine(
-      waiting, into: &backlog, history: history, limit: isReplay ? nil : BacklogLimits.lookahead)
-    backlog.stored = storedValues(in: backlog)
+    addReviews(to: &backlog, before: next, among: waiting, awaiting: awaited)
+    return backlog
   }
 
   /// Returns the state of some files; nil if the source lacks them, or if they don't compile.
@@ -167,7 +167,7 @@ final class BacklogReader {
         return
       }
     }
-    cache.keepResults { key, _ in used.contains(key) }
+    if backlog.isComplete { cache.keepResults { key, _ in used.contains(key) } }
   }
 
   private func start(from baseline: Baseline, history: LiveHistory) async throws -> Chain {

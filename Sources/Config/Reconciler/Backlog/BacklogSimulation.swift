@@ -43,15 +43,11 @@ final class BacklogSimulation {
     self.files = files
     self.history = history ?? LiveHistory(assuming: files)
     reader = BacklogReader(inputs, cache: BacklogCache(), validator: validator)
-    reader.reviews.isSimulated = true
+    reader.reviews.role = .simulation
   }
 
-  /// The first commit that waits for a review, with the cause; nil if there is none.
-  var unconfirmed: ReviewWait? {
-    backlog.commits.lazy.compactMap { [reader] commit in
-      commit.doubt.map { reader.unconfirmed(commit.id, with: $0) }
-    }.first
-  }
+  /// Lets a commit wait for the Git provider's answer, instead of the caller.
+  func askInBackground() { reader.reviews.role = .catchUp }
 
   /// Returns true if a commit is neither live nor has gone first.
   func isWaiting(_ commit: CommitID) -> Bool {
@@ -152,6 +148,7 @@ final class BacklogSimulation {
     {
       baseline.freeze = freeze
     }
+    reader.takeAnswers()
     backlog = try await reader.read(waiting[...], after: baseline, history: history)
   }
 }

@@ -29,6 +29,11 @@ struct Baseline {
   /// True if consumers wait for the end of a restore, and the reconciler has the branch's latest commit.
   var mayEndRestore: Bool = false
 
+  /// Returns true if a waiting commit is part of a first sync or a catch-up.
+  func mayHaveBeenLive(commitAt index: Int) -> Bool {
+    files == nil || index < max(catchUpCount, presumedLiveCount)
+  }
+
   /// Returns the excuse that a waiting commit has by its place on the branch.
   func excuse(ofCommitAt index: Int) -> Excuse? {
     isFirstSync ? .firstSync : index < presumedLiveCount ? .replay : nil

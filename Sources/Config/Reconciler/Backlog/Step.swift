@@ -19,7 +19,7 @@ enum Step {
   /// Show a source with an emergency rollback as suspended, or as resumed.
   case setHeld(Bool)
   case rollout(RolloutAction)
-  /// Ask the Git provider about pull requests and teams.
+  /// Ask the Git provider about pull requests and teams. A reconciler goes on without waiting for the answers.
   case ask(ReviewQuestion)
   case wait(WaitReason)
 }

@@ -12,7 +12,7 @@ struct WaitingCommit {
     case undecided
     /// A later commit of the same pull request is validated in its place, and carries its change.
     case partial
-    /// The commit was not validated, because of a freeze, a limit or an outage.
+    /// The commit was not validated, because of a freeze, a limit, an outage or an open question to the Git provider.
     case unexamined
   }
 
@@ -32,8 +32,6 @@ struct WaitingCommit {
   var denial: [Diagnostic]?
   /// Set if a review decides whether the commit is valid.
   var doubt: ReviewDoubt?
-  /// True if the Git provider has yet to be asked for the commit's pull request.
-  var isUnasked: Bool = false
 
   var id: CommitID { facts.commit }
 

@@ -11,6 +11,8 @@ public final class Doorbell: Sendable {
     case keys
     /// A rollout has ended, or an operator has decided about it. That needs no fetch.
     case rollout
+    /// The Git provider has answered, or has failed to. That needs no fetch.
+    case answers
   }
 
   private struct State {

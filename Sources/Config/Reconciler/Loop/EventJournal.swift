@@ -178,6 +178,8 @@ public final class EventJournal: Sendable {
     }
     let waiting: CommitID? = report.isTipLive ? nil : report.tip
     switch now.kind {
+    // The source is not in sync, and its commits are not superseded.
+    case .running where report.reviewWait != nil: break
     case .running, .drifted:
       if report.rollout == nil { releaseHeld(report.head) }
       if let drift { return note(.drifted, drift.message, commit: nil, keys: drift.keys) }

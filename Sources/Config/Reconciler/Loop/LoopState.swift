@@ -258,7 +258,7 @@ struct LoopState {
     if !reasons.isDisjoint(with: [.source, .passedOn]) {
       return beginTurn(fetches: true, after: LoopState.settling, moment)
     }
-    if isOver || isTimeUp || reasons.contains(.rollout) {
+    if isOver || isTimeUp || !reasons.isDisjoint(with: [.rollout, .answers]) {
       return beginTurn(fetches: isOver, moment)
     }
     // The reconciler's own changes ring, too.

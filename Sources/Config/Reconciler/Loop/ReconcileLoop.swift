@@ -81,6 +81,8 @@ public struct ReconcileLoop: Sendable {
       if case .finished(let report) = outcome, report.head != nil { didSync.yield(report.source) }
       ended(outcome)
     }
+    reconciler.provider?.inquiry.report(to: doorbell)
+    defer { reconciler.provider?.inquiry.task?.cancel() }
     await withTaskGroup(of: Void.self) { group in
       group.addTask(priority: .low) { await completeAuthors(after: synced) }
       group.addTask { [reconciler] in

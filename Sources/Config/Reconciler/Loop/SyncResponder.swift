@@ -39,6 +39,7 @@ final class SyncResponder: Sendable {
       case .alone, .fetched: break
       case .stale(let error): state.withLock { $0.fetchError = "\(error)" }
       case .resting: state.withLock { $0.served = nil }
+      case .finished(let report) where report.awaitsAnswers && !report.isTipLive: break
       case .finished(let report): await respond { $0.describe(report) }
       case .failed(let error, _), .stalled(let error, _):
         await respond { $0.reason = oneLine("\(error)") }

@@ -46,7 +46,7 @@ struct CatchUpSearch {
   /// Follows the last commits of the branch.
   ///
   /// - Throws: `ReconcileError.unconfirmed` if a review can't be confirmed. It may have held when the commit
-  ///   was new, so the files before that commit may be outdated.
+  ///   was new, so the files before that commit may be outdated. `uncompiled` if the provider fails.
   private func liveFiles(after count: Int) async throws -> LiveFiles? {
     var simulation: BacklogSimulation?
     let files: LiveFiles? = try await BacklogSimulation.liveFiles(
@@ -56,10 +56,12 @@ struct CatchUpSearch {
         simulation = $0
       },
       hasParents: { try await inputs.source.holds($0.parents[0]) })
-    if let message: String = simulation?.unconfirmed?.message {
-      throw ReconcileError.unconfirmed(message)
+    switch simulation?.backlog.reviews.wait {
+    case .unconfirmed(let message)?: throw ReconcileError.unconfirmed(message)
+    case let wait?:
+      throw ReconcileError.uncompiled(wait.message ?? "the Git provider has not answered")
+    case nil: return files
     }
-    return files
   }
 
   /// Returns the first revision of a rebuilt store.
@@ -85,6 +87,7 @@ struct CatchUpSearch {
   ) async throws -> CatchUp {
     let simulation = BacklogSimulation(
       inputs, after: live, history: validator.store.history, validator: validator)
+    simulation.askInBackground()
     simulation.baseline.rejections = rejections
     var isRemembered: Bool = false
     if let known: LiveFiles = actual.suspension?.lastLive?.files,

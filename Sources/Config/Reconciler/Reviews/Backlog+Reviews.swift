@@ -2,6 +2,9 @@ package import RecordModel
 
 /// The reason why a commit waits for the verdict on its reviews.
 package enum ReviewWait: Equatable, Sendable {
+  /// The provider is being asked.
+  case answers
+  case lateAnswers(CommitID)
   /// The provider may not have recorded the merge yet.
   case records
   case lateRecords(CommitID)
@@ -13,7 +16,9 @@ package enum ReviewWait: Equatable, Sendable {
   /// Nil unless someone has to know.
   var message: String? {
     switch self {
-    case .records: nil
+    case .answers, .records: nil
+    case .lateAnswers(let commit):
+      "commit \(commit.short) has waited for the Git provider's answers for over a minute"
     case .outage(let commit, let cause):
       "commit \(commit.short) waits until the Git provider confirms its review: \(cause)"
     case .lateRecords(let commit):
@@ -25,38 +30,22 @@ package enum ReviewWait: Equatable, Sendable {
 
 /// The open questions to the Git provider about a backlog.
 struct ReviewSituation {
-  /// The commits and names that verdicts depend on, and about which the provider may be asked now.
-  var due: ReviewQuestion = .init()
-  /// True if such a question has taken too long for a commit that is ready.
-  var isSlow: Bool = false
+  enum Phase {
+    /// The commits have their answers, or do without them because the provider fails.
+    case answered
+    /// The commits of a later poll are not validated yet. Earlier ones may go live.
+    case awaitingLater
+    /// A commit lacks its verdict, and may overwrite those before it. Only a rollback may go live.
+    case awaitingVerdict
+  }
+
+  var phase: Phase = .answered
+  /// The question to ask now; nil if there is none, or if another is open.
+  var question: ReviewQuestion?
   /// Nil if no commit waits for the provider.
   var wait: ReviewWait?
-  /// The time until the next question is due; nil if there is none.
+  /// The time after which the backlog has to be read again, unless a question ends first; nil if there is none.
   var pause: Duration?
-}
-
-extension Backlog {
-  /// Returns the question that precedes the next revision; nil if there is none.
-  ///
-  /// - Parameter ready: the next revision, if it could be written now.
-  func question(before ready: PendingRevision?) -> ReviewQuestion? {
-    var question = ReviewQuestion(isAboutHistory: baseline.isFirstSync || baseline.replayCount > 0)
-    // A later commit may take an earlier one back, so verdicts come before revisions, unless they are slow.
-    if ready == nil || !reviews.isSlow {
-      (question.commits, question.names) = (reviews.due.commits, reviews.due.names)
-    }
-    question.isUrgent = ready != nil || !question.decidesVerdict
-    guard question.isUrgent else { return question }
-    question.forTrail = commits.filter(\.isUnasked).prefix(ReviewLimits.batch).map(\.id)
-    let isNext: Bool = !question.forTrail.isEmpty && ready.map(followsUnasked) ?? true
-    return question.decidesVerdict || isNext ? question : nil
-  }
-
-  /// Returns true if the provider has yet to be asked about a commit of a revision, or an earlier one.
-  func followsUnasked(_ revision: PendingRevision) -> Bool {
-    commits.firstIndex(where: \.isUnasked).map { $0 <= position(of: revision.target.commit) ?? 0 }
-      ?? false
-  }
 }
 
 extension RolloutSituation {

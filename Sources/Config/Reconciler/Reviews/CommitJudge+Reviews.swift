@@ -10,7 +10,7 @@ extension CommitJudge {
   ///
   /// A force push may have removed the end of a rebase merge, and its earlier commits were never approved alone.
   func pullRequest(of commit: CommitID, within later: CommitID) async throws -> MergedPullRequest? {
-    guard let request = inputs.reviews.provider?.cache.facts.pullRequests[commit]?.value,
+    guard let request = inputs.reviews.provider?.facts.pullRequests[commit]?.value,
       try await source.hasFetched(request.last),
       try await source.isAncestor(request.last, of: later)
     else { return nil }
@@ -30,7 +30,7 @@ extension CommitJudge {
     guard compilation.keySpace != nil, !compilation.reviewNeeds.isEmpty || !added.isEmpty,
       !hasRecordedVerdict
     else { return }
-    let facts: ReviewFacts = inputs.reviews.provider?.cache.facts ?? ReviewFacts()
+    let facts: ReviewFacts = inputs.reviews.provider?.facts ?? ReviewFacts()
     var check = ReviewCheck(
       compilation.reviewNeeds, of: try await steps(of: pending, isAlone: isAlone, given: facts),
       given: facts)

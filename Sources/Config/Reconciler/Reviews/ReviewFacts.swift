@@ -10,9 +10,12 @@ package struct ReviewFacts: Sendable {
     /// The time since which the provider has given this value, and the last time that it did.
     private(set) var since: Duration
     private(set) var latest: Duration
+    /// The generation in which the value last changed.
+    private(set) var generation: Int
 
-    init(_ value: Value, at now: Duration) {
+    init(_ value: Value, at now: Duration, in generation: Int) {
       self.value = value
+      self.generation = generation
       (first, since, latest) = (now, now, now)
     }
 
@@ -27,9 +30,9 @@ package struct ReviewFacts: Sendable {
       return isSettled ? next : min(next, first + ReviewLimits.grace)
     }
 
-    func updated(to new: Value, at now: Duration) -> Answer {
+    func updated(to new: Value, at now: Duration, in generation: Int) -> Answer {
       var answer: Answer = self
-      if new != value { (answer.value, answer.since) = (new, now) }
+      if new != value { (answer.value, answer.since, answer.generation) = (new, now, generation) }
       answer.latest = now
       return answer
     }
@@ -67,6 +70,13 @@ package struct ReviewFacts: Sendable {
     }
   }
 
+  /// Returns true if an answer since an earlier generation may have ended a doubt.
+  func mayEnd(_ doubt: ReviewDoubt, since earlier: Int) -> Bool {
+    !doubt.outdatedNames.isEmpty
+      || doubt.commits.contains { pullRequests[$0]?.generation ?? 0 > earlier }
+      || doubt.names.contains { names[$0]?.generation ?? 0 > earlier }
+  }
+
   mutating func note(_ found: MergedPullRequest?, merging commit: CommitID, at now: Duration) {
     if pullRequests.count >= ReviewLimits.commits { pullRequests = [:] }
     if pullRequests[commit].map({ $0.value != found }) ?? true { generation += 1 }
@@ -76,7 +86,8 @@ package struct ReviewFacts: Sendable {
       guard id == commit || known?.value.map({ $0.reference == found?.reference }) != false else {
         continue
       }
-      pullRequests[id] = known?.updated(to: found, at: now) ?? Answer(found, at: now)
+      pullRequests[id] =
+        known?.updated(to: found, at: now, in: generation) ?? Answer(found, at: now, in: generation)
     }
   }
 
@@ -85,8 +96,10 @@ package struct ReviewFacts: Sendable {
     if case .members(let members) = membership {
       for member in members { memberships[name, default: [:]][member] = now }
     }
-    names[name] = names[name]?.updated(to: membership, at: now) ?? Answer(membership, at: now)
     generation += 1
+    names[name] =
+      names[name]?.updated(to: membership, at: now, in: generation)
+      ?? Answer(membership, at: now, in: generation)
   }
 
   /// Drops the attempts that no longer delay a question, so that a long outage takes no memory.
@@ -94,6 +107,9 @@ package struct ReviewFacts: Sendable {
     attempts = attempts.filter { now < $0.value + ReviewLimits.trailRetry }
     for commit in commits { attempts[commit] = now }
   }
+
+  /// Ends an outage. The pauses between failures keep growing until a whole question is answered.
+  mutating func noteAnswer() { failure = nil }
 
   mutating func noteSuccess() {
     backoff.reset()

@@ -10,7 +10,7 @@ enum ReviewLimits {
   static let recheckPauses: ClosedRange<Duration> = .seconds(2) ... .seconds(300)
   /// Delays after the provider has failed.
   static let backoff: Backoff = .init(initial: .seconds(1), maximum: .seconds(30))
-  /// Longest time for which a commit that could go live waits for the provider.
+  /// Longest time without an answer for which a commit that needs no review waits for the provider.
   static let patience: Duration = .seconds(2)
   /// Pause before the second question about a new commit without a pull request. A provider moves the
   /// branch before it records the merge.
@@ -18,7 +18,7 @@ enum ReviewLimits {
   /// Pause before a failed question for the audit trail is repeated, if the commit still waits.
   static let trailRetry: Duration = .seconds(60)
   /// Commits in one question.
-  static let batch: Int = 50
+  static let batch: Int = 5_000
   /// Cached answers. At a limit, all of that kind are forgotten.
   static let commits: Int = 20_000
   static let names: Int = 20_000

@@ -21,10 +21,6 @@ struct ReviewQuestion: Sendable {
   var names: [Account] = []
   /// The commits whose pull requests are only recorded.
   var forTrail: [CommitID] = []
-  /// True if a commit could go live without the answer.
-  var isUrgent: Bool = false
-  /// True if slow answers end the question early, so that the reconciler can fetch a rollback.
-  var yields: Bool = false
   /// True if the commits are old, so that the provider's records are complete.
   var isAboutHistory: Bool = false
 
@@ -33,11 +29,12 @@ struct ReviewQuestion: Sendable {
 
 /// Asks a Git provider, and keeps its answers. Validation reads only those, and so never waits for the network.
 package struct ReviewProvider: Sendable {
-  enum Outcome { case answered, timedOut, failed }
-
   private let source: any ReviewSource
   private let uptime: @Sendable () -> Duration
   package let cache: ReviewCache
+  let inquiry: ReviewInquiry = .init()
+  /// The answers that one reading of the backlog goes by, although more may arrive meanwhile.
+  var snapshot: ReviewFacts?
   /// For a prediction: the latest commit of the followed branch. Commits that it lacks are presumed to get their reviews.
   package var branchTip: CommitID?
   var pauses: (secondLook: Duration, patience: Duration) = (
@@ -50,6 +47,8 @@ package struct ReviewProvider: Sendable {
     uptime = clock.uptime
   }
 
+  var facts: ReviewFacts { snapshot ?? cache.facts }
+
   /// Looks up some users and teams again.
   package func resolve(_ names: [Account]) async throws {
     for name in names {
@@ -59,74 +58,81 @@ package struct ReviewProvider: Sendable {
     }
   }
 
+  /// Asks in the background.
+  func submit(_ question: ReviewQuestion) {
+    let now = uptime()
+    let unanswered = question.commits.filter { facts.pullRequests[$0] == nil } + question.forTrail
+    inquiry.begin(
+      OpenQuestion(
+        commits: Set(unanswered), decidesVerdict: question.decidesVerdict, start: now,
+        deadline: now + pauses.patience)
+    ) { try? await ask(question) }
+  }
+
+  /// Asks, and waits for the answers.
+  ///
   /// - Throws: only `CancellationError`.
-  func ask(_ question: ReviewQuestion) async throws -> Outcome {
-    var outcome: Outcome = .failed
+  func ask(_ question: ReviewQuestion) async throws {
     do {
-      outcome = try await withThrowingTaskGroup(of: Outcome.self) { group in
-        group.addTask { try await answer(question) }
-        if question.isUrgent {
-          group.addTask {
-            try await Task.sleep(for: pauses.patience)
-            return .timedOut
-          }
-        }
-        defer { group.cancelAll() }
-        return try await group.next() ?? .timedOut
-      }
-      if outcome == .answered { cache.update { $0.noteSuccess() } }
+      try await answer(question)
+      cache.update { $0.noteSuccess() }
     } catch {
       try Task.checkCancellation()
-      let pause: Duration? = source.pause(after: error)
+      let pause = source.pause(after: error)
       if question.decidesVerdict || pause != nil {
         cache.update { $0.note(failure: error, pause: pause, at: uptime()) }
       }
     }
     cache.update { facts in
-      // If the first commit has its answer, the others get their own time when they are next.
+      // If the first commit has its answer, the others get a question of their own.
       guard let first = question.forTrail.first, facts.pullRequests[first] == nil else { return }
       facts.note(unanswered: question.forTrail, at: uptime())
     }
-    return outcome
   }
 
-  private func answer(_ question: ReviewQuestion) async throws -> Outcome {
+  private func answer(_ question: ReviewQuestion) async throws {
     if !question.commits.isEmpty { await source.discardAnswers() }
-    var covered: Set<CommitID> = []
+    var covered = Set<CommitID>()
     func look(up commit: CommitID, acceptingNone: Bool) async throws {
       guard !covered.contains(commit) else { return }
-      let found: MergedPullRequest? = try await source.pullRequest(merging: commit)
-      Watchdog.noteProgress()
+      let found = try await source.pullRequest(merging: commit)
+      noteAnswer()
       guard found != nil || acceptingNone else { return }
       covered.formUnion((found?.commits ?? []).union([commit]))
       cache.update { $0.note(found, merging: commit, at: uptime()) }
     }
-    let start: Duration = uptime()
-    for commit in question.commits {
-      if question.yields, uptime() > start + pauses.patience { return .timedOut }
-      try await look(up: commit, acceptingNone: true)
+    // A slow provider is not asked about commits that have gone live meanwhile.
+    let waiting = question.forTrail.lazy.filter { [inquiry] in
+      inquiry.open?.commits.contains($0) == true
     }
-    try await resolve(question.names)
-    for commit in question.forTrail {
-      try await look(up: commit, acceptingNone: question.isAboutHistory)
-    }
-    if !covered.isSuperset(of: question.forTrail) {
+    for commit in question.commits { try await look(up: commit, acceptingNone: true) }
+    for commit in waiting { try await look(up: commit, acceptingNone: question.isAboutHistory) }
+    if !covered.isSuperset(of: waiting) {
       try await Task.sleep(for: pauses.secondLook)
       await source.discardAnswers()
-      for commit in question.forTrail { try await look(up: commit, acceptingNone: true) }
+      for commit in waiting { try await look(up: commit, acceptingNone: true) }
     }
-    // After a freeze, the verdict needs the teams as they were at the merge.
-    let facts: ReviewFacts = cache.facts
-    let approvers: [Account] = question.forTrail.flatMap {
-      facts.pullRequests[$0]?.value?.approvals.map(\.account) ?? []
+    for name in Set(question.names + teams(approving: question.forTrail)).sorted() {
+      try await resolve([name])
+      noteAnswer()
     }
-    try await resolve(
-      facts.liveNames.sorted().filter { name in
-        name.team != nil
-          && approvers.contains {
-            !facts.hasAnswer(about: name) || facts.isOwner($0, among: [name])
-          }
-      })
-    return .answered
+  }
+
+  /// Returns the live teams that may have approved some commits. A verdict needs them as they were at the merge, even
+  /// if a freeze puts it off.
+  private func teams(approving commits: [CommitID]) -> [Account] {
+    let facts = cache.facts
+    let approvers = Set(
+      commits.flatMap { facts.pullRequests[$0]?.value?.approvals.map(\.account) ?? [] })
+    return facts.liveNames.filter { name in
+      name.team != nil
+        && approvers.contains { !facts.hasAnswer(about: name) || facts.isOwner($0, among: [name]) }
+    }
+  }
+
+  private func noteAnswer() {
+    Watchdog.noteProgress()
+    cache.update { $0.noteAnswer() }
+    inquiry.update { $0?.deadline = uptime() + pauses.patience }
   }
 }
