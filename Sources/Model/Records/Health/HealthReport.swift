@@ -177,7 +177,11 @@ package struct HealthReport: Sendable {
     case nil where source.head == nil: return "no commit"
     case nil where source.rollout?.phase == .approval: return "awaiting approval"
     case nil where source.rollout != nil: return "rolling out"
-    case nil: return source.reconciler == nil ? "applied manually" : "in sync"
+    case nil where source.reconciler == nil: return "applied manually"
+    case nil:
+      let count = source.waitingCommits.count { !$0.isUnrelated }
+      let isCut = source.progress.waiting.count >= SourceProgress.commitLimit
+      return count == 0 ? "in sync" : "\(count)\(isCut ? "+" : "") waiting"
     }
   }
 
