@@ -1,6 +1,5 @@
 import Compiler
 import RecordModel
-import Records
 import Synchronization
 import Testing
 
@@ -8,107 +7,7 @@ import Testing
 
 /// The reconciler's use of a Git provider's answers. The scenarios `Forges/reviews-*` test how those are found.
 struct ReviewTests {
-  private final class Provider: ReviewSource {
-    struct State {
-      var requests: [MergedPullRequest] = []
-      var pause: Duration?
-      var questions: Int = 0
-      var team: Set<Account> = [Account(named: "ada")]
-      var now: Int64 = 7200
-      var uptime: Duration = .zero
-    }
-
-    let state: Mutex<State> = .init(.init())
-
-    func pullRequest(merging commit: CommitID) throws -> MergedPullRequest? {
-      try state.withLock { state in
-        state.questions += 1
-        if state.pause != nil { throw ReconcileError.uncompiled("rate limit") }
-        return state.requests.first { $0.commits.contains(commit) }
-      }
-    }
-    func membership(of account: Account) -> Membership {
-      .members(account.team == nil ? [account] : state.withLock(\.team))
-    }
-    func discardAnswers() {}
-    func pause(after error: any Error) -> Duration? { state.withLock(\.pause) }
-  }
-
-  private final class Branch {
-    static let owners: String = "onCall: [cy@x]\nowners: {/api/: ['@ada']}\n"
-
-    let provider: Provider = .init()
-    let target: ModelTarget = .init()
-    private let source: SharedSource = .init()
-    private var files: [String: String] = ["api.yaml": "list: [a, b]"]
-    private var reconciler: SourceReconciler
-
-    init(settings: String = owners) async throws {
-      let clock = ReconcilerClock(
-        now: { [provider] in provider.state.withLock(\.now) }, offset: { _, _ in 0 },
-        uptime: { [provider] in provider.state.withLock(\.uptime) })
-      reconciler = SourceReconciler(source: source, target: target, clock: clock)
-      reconciler.provider = ReviewProvider(provider, cache: ReviewCache(), clock: clock)
-      reconciler.provider?.pauses = (secondLook: .zero, patience: .seconds(240))
-      try push(settings: settings)
-      try await run()
-    }
-
-    @discardableResult
-    func push(_ api: String? = nil, settings: String? = nil, _ subject: String = "Change") throws
-      -> CommitID
-    {
-      files["api.yaml"] = api ?? files["api.yaml"]
-      if let settings { files["configsync.yaml"] = "apiVersion: configsync/v1\n" + settings }
-      source.change { _ = $0.commit(files, subject) }
-      return try source.tip()
-    }
-
-    func merge(_ commits: [CommitID], approvers: [String] = ["ada"], problem: String? = nil) throws
-    {
-      var request = try MergedPullRequest(
-        "#\(provider.state.withLock(\.requests.count) + 1)",
-        base: source.facts(of: commits[0]).parents[0], last: commits[commits.count - 1],
-        commits: Set(commits))
-      request.approvals = approvers.map { PullRequestApproval(by: Account(named: $0)) }
-      request.problem = problem
-      provider.state.withLock { [request] in $0.requests.append(request) }
-    }
-
-    @discardableResult
-    func run(after seconds: Int = 61) async throws -> ReconcileReport {
-      provider.state.withLock { $0.uptime += .seconds(seconds) }
-      var options = ReconcileOptions(name: "default")
-      options.isRepeated = true
-      return try await reconciler.run(options)
-    }
-
-    /// Restores the store, and resumes it with a reconciler that remembers nothing.
-    func restore(_ backup: ModelTarget.State) async throws {
-      target.state.withLock {
-        $0 = backup
-        $0.restoredRevision = backup.revision
-      }
-      let clock: ReconcilerClock = reconciler.clock
-      reconciler = SourceReconciler(source: source, target: target, clock: clock)
-      reconciler.provider = ReviewProvider(provider, cache: ReviewCache(), clock: clock)
-      reconciler.provider?.pauses = (secondLook: .zero, patience: .seconds(240))
-      try await run()
-      try await SourceOperator(target, clock: clock).setSuspended(
-        false, of: "default", by: "ola", reason: "restored")
-    }
-
-    func override() async throws {
-      var options = ReconcileOptions(name: "default")
-      options.reviewOverride = CommitRecord.Override(by: "ola", reason: "checked")
-      _ = try await SourceReconciler(source: source, target: target, clock: reconciler.clock).run(
-        options)
-    }
-
-    func trail() async throws -> ReviewRecord? {
-      try await RecordReader(target).headRecord(of: "default")?.reviews?.first
-    }
-  }
+  private typealias Branch = ReviewedBranch
 
   @Test(arguments: [true, false])
   func anApprovedEditDoesNotCarryAnUnapprovedOne(isOfOwners: Bool) async throws {
@@ -148,7 +47,8 @@ struct ReviewTests {
     branch.provider.state.withLock { $0.requests[1].approvals = [] }
     try await branch.restore(backup)
     for _ in 0..<3 {
-      #expect(try await branch.run().state.message.contains("--without-review"))
+      let report = try await branch.run()
+      #expect(report.state.message.contains("--without-review") && report.refused == 0)
       #expect(branch.target.content == restored)
     }
     try await branch.override()

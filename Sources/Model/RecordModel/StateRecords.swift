@@ -16,6 +16,8 @@ public struct SuspensionRecord: Hashable, Sendable, Codable {
   /// See `RestorePhase.servingBackup`.
   package var servesBackup: Bool?
   package var lastLive: LastLive?
+  /// Set on a resumption that lets the commits up to one go live without a check of their reviews.
+  package var withoutReview: ReviewDecision?
   /// The ID of the etcd cluster in which the record was written.
   package var cluster: String?
 
@@ -42,7 +44,7 @@ public struct SuspensionRecord: Hashable, Sendable, Codable {
 
   private enum CodingKeys: String, CodingKey {
     case isSuspended = "suspended"
-    case needsForce, servesBackup, lastLive, cluster
+    case needsForce, servesBackup, lastLive, cluster, withoutReview
     case isAfterRestore = "afterRestore"
     case isReplay = "replay"
     case by, reason, time, emergency, rollback

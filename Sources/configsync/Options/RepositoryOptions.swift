@@ -6,6 +6,7 @@ import ConfigModel
 import Foundation
 public import GitSource
 import HostSystem
+import RecordModel
 
 extension SourceDirectory: ExpressibleByArgument {
   public init?(argument: String) { self.init(argument) }
@@ -34,6 +35,15 @@ struct RepositoryOptions: ParsableArguments {
   }
 
   func open() throws -> GitRepository { try GitRepository.opening(repo, directory: path) }
+
+  /// Resolves the name of a commit. A full ID needs no repository.
+  func commit(named name: String) throws -> CommitID {
+    do {
+      return try CommitID(name) ?? open().resolve(name)
+    } catch let error as GitError {
+      throw CommandFailure(.unknown, "\(error)")
+    }
+  }
 }
 
 extension GitRepository {

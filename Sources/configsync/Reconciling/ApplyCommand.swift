@@ -40,7 +40,7 @@ struct ApplyCommand: AsyncParsableCommand {
 
   @Option(
     help:
-      "Apply without the reviews that 'owners' requires. The reason given here is recorded with each commit."
+      "For a source without a reconciler: apply without the reviews that 'owners' requires. The reason given here is recorded with each commit."
   )
   var withoutReview: String?
 

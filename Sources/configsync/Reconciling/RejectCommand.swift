@@ -70,10 +70,6 @@ struct RejectCommand: AsyncParsableCommand {
     {
       return known[0]
     }
-    do {
-      return try repository.open().resolve(commit)
-    } catch let error as GitError {
-      throw CommandFailure(.unknown, "\(error)")
-    }
+    return try repository.commit(named: commit)
   }
 }

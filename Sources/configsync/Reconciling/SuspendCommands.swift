@@ -110,14 +110,23 @@ struct ResumeCommand: AsyncParsableCommand {
       "After an emergency rollback, apply the latest commit even if it lacks the restored values.")
   var force: Bool = false
 
+  @Option(
+    help: ArgumentHelp(
+      "In a first sync or a catch-up, don't check the reviews of the commits up to this one.",
+      valueName: "commit"))
+  var withoutReview: String?
+
+  @OptionGroup var repository: RepositoryOptions
   @OptionGroup var who: OperatorOptions
   @Flag(help: "Allow a source that does not exist in the store yet.") var new = false
   @OptionGroup var form: OutputOptions
   @OptionGroup(title: "Cluster") var cluster: ClusterOptions
 
   func run() async throws {
+    let unreviewed = try withoutReview.map(repository.commit(named:))
     let (source, record) = try await who.setSuspended(
-      false, isNew: new, catchUp: replay ? .byReplay : .inOneStep, isForced: force, cluster)
+      false, isNew: new, catchUp: replay ? .byReplay : .inOneStep, isForced: force,
+      withoutReview: unreviewed, cluster)
     if record.isSuspended, try await !hasResumed(source) {
       throw CommandFailure(
         .no,
@@ -126,8 +135,12 @@ struct ResumeCommand: AsyncParsableCommand {
       )
     }
     if record.emergency?.release == .forced { try await checkOverride(of: source) }
+    if unreviewed != nil { try await checkCatchUp(of: source) }
     try form.show(SuspensionAnswer(source: source, suspended: false, by: who.name(cluster))) {
       print("source \(source) is resumed by \(printableLine(who.name(cluster)))")
+      if let unreviewed {
+        print("the reviews of the commits up to \(unreviewed.short) are not checked")
+      }
       if record.isAfterRestore == true, !replay {
         print(
           "the store was restored, so the source catches up to its latest valid commit in "
@@ -140,12 +153,7 @@ struct ResumeCommand: AsyncParsableCommand {
   ///
   /// - Throws: `CommandFailure` unless that commit is live or in a rollout.
   private func checkOverride(of source: String) async throws {
-    let status: SourceStatus? = try await cluster.withClient { client in
-      guard try await client.records().status(of: source)?.reconciler != nil else { return nil }
-      _ = try await client.sync(source, by: who.name(cluster), timeout: TimeSpan(.seconds(60)))
-      return try await client.records().status(of: source)
-    }
-    guard let status else {
+    guard let status = try await statusAfterSync(of: source) else {
       return printError(
         "configsync: no reconciler is running; the next one applies the latest commit, if that is valid"
       )
@@ -163,12 +171,28 @@ struct ResumeCommand: AsyncParsableCommand {
         + "It will as soon as it can; to cancel that, run 'configsync suspend'")
   }
 
+  /// - Throws: `CommandFailure` if the reconciler still needs a decision.
+  private func checkCatchUp(of source: String) async throws {
+    guard let state = try await statusAfterSync(of: source)?.state, state.kind == .stopped else {
+      return
+    }
+    throw CommandFailure(
+      .no,
+      "the decision is recorded, but source \(source) is still stopped: \(printableLine(state.message))"
+    )
+  }
+
   /// Asks the reconciler whether the branch agrees with an emergency rollback.
   private func hasResumed(_ source: String) async throws -> Bool {
+    try await statusAfterSync(of: source).map { $0.state?.kind != .suspended } ?? false
+  }
+
+  /// Returns nil if the source has no reconciler.
+  private func statusAfterSync(of source: String) async throws -> SourceStatus? {
     try await cluster.withClient { client in
-      guard try await client.records().status(of: source)?.reconciler != nil else { return false }
+      guard try await client.records().status(of: source)?.reconciler != nil else { return nil }
       _ = try await client.sync(source, by: who.name(cluster), timeout: TimeSpan(.seconds(60)))
-      return try await client.records().status(of: source)?.state?.kind != .suspended
+      return try await client.records().status(of: source)
     }
   }
 }
@@ -184,7 +208,7 @@ extension OperatorOptions {
   /// - Parameter isNew: true if the source may be unknown, as before its first commit.
   fileprivate func setSuspended(
     _ isSuspended: Bool, isNew: Bool, catchUp: SourceOperator.CatchUp = .inOneStep,
-    isForced: Bool = false, servesBackup: Bool = false,
+    isForced: Bool = false, servesBackup: Bool = false, withoutReview unreviewed: CommitID? = nil,
     _ cluster: ClusterOptions
   ) async throws -> (source: String, record: SuspensionRecord) {
     try await cluster.withClient { client in
@@ -200,7 +224,7 @@ extension OperatorOptions {
       )
       .setSuspended(
         isSuspended, of: source, by: name(cluster), reason: reason, catchUp: catchUp,
-        isForced: isForced, servesBackup: servesBackup)
+        isForced: isForced, servesBackup: servesBackup, withoutReview: unreviewed)
       return (source, record)
     }
   }

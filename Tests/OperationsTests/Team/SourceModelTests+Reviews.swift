@@ -189,6 +189,10 @@ extension ReviewedTeam {
     restart()
     await #expect { try await reconcile() } throws: { "\($0)".contains("--without-review") }
     try #require(store.values().isEmpty)
-    try await override()
+    guard chance(oneIn: 2) else { return try await override() }
+    try await SourceOperator(store, clock: clock).setSuspended(
+      false, of: Self.name, by: "ola", reason: "checked",
+      withoutReview: CommitID(git.run("rev-parse", "main")))
+    try #require(await reconcile().isTipLive)
   }
 }

@@ -44,6 +44,8 @@ public struct ReconcileOptions: Hashable, Sendable {
   public var freezeOverride: CommitRecord.Override?
   /// The operator who applies commits without a check of their reviews, and the reason; recorded with each commit.
   package var reviewOverride: CommitRecord.Override?
+  /// The store's decision about old reviews. A run sets it.
+  var reviewDecision: ReviewDecision?
   /// Requires signatures even if the repository does not.
   public var requiresSignatures = false
   public var drift = DriftMode.correct

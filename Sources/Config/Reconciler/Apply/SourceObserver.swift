@@ -111,6 +111,7 @@ final class SourceObserver {
     baseline.rejections = store.actual.rejections
     baseline.isHeld = actual.suspension?.isSuspended == true
     baseline.hasOutage = outage != nil
+    baseline.isRestored = actual.restore != nil
     reader.takeAnswers()
     try await addCatchUp(to: &baseline)
     baseline.presumedLiveCount = presumedLiveCount(under: baseline)

@@ -20,14 +20,16 @@ public struct SourceOperator: Sendable {
   /// Suspends or resumes a source. After a suspension returns, no reconciler applies anything to
   /// the source.
   ///
-  /// - Parameter catchUp: how a source that is resumed after a restore applies the commits it lacks.
+  /// - Parameters:
+  ///   - catchUp: how a source that is resumed after a restore applies the commits it lacks.
+  ///   - unreviewed: the last commit whose review a first sync or a catch-up does not check.
   /// - Returns: the record that was written. After an emergency restore, only `isForced` resumes
   ///   the source at once.
   /// - Throws: `ReconcileError`.
   @discardableResult
   public func setSuspended(
     _ isSuspended: Bool, of name: String, by: String, reason: String, catchUp: CatchUp = .inOneStep,
-    isForced: Bool = false, servesBackup: Bool = false
+    isForced: Bool = false, servesBackup: Bool = false, withoutReview unreviewed: CommitID? = nil
   ) async throws -> SuspensionRecord {
     var record = SuspensionRecord(isSuspended: isSuspended, by: by, reason: reason, time: now)
 
@@ -38,10 +40,15 @@ public struct SourceOperator: Sendable {
     guard !servesBackup || status?.restore != nil else {
       throw ReconcileError.target(.refused("the source is not waiting after a restore"))
     }
+    guard unreviewed == nil || status?.head == nil || status?.restore != nil else {
+      throw ReconcileError.target(
+        .refused(
+          "only a first sync, or the catch-up after a restore, can continue without reviews. Revert the commit, or have its owners approve it"
+        ))
+    }
     if servesBackup { record.servesBackup = true }
-    let decision = DecisionRecord(
-      isSuspended ? .suspend : isForced ? .forceResume : .resume, by: by,
-      reason: (servesBackup ? "serving the backup's values: " : "") + reason, time: record.time)
+    record.withoutReview = unreviewed.map { ReviewDecision(through: $0, by: by, reason: reason) }
+    let decision = DecisionRecord(of: record, isForced: isForced, servesBackup: servesBackup)
     try await write(decision, of: name, to: ReservedKeys.suspension(of: name)) { stored in
       // A corrupt record is replaced.
       let last: SuspensionRecord? = stored.flatMap { try? ReservedKeys.decode(from: $0.value) }
@@ -147,5 +154,19 @@ public struct SourceOperator: Sendable {
       }
       throw ReconcileError.fenced(source: key)
     }
+  }
+}
+
+extension DecisionRecord {
+  fileprivate init(of record: SuspensionRecord, isForced: Bool, servesBackup: Bool) {
+    let commit = record.withoutReview?.through
+    let action: Action =
+      if record.isSuspended { .suspend } else if commit != nil {
+        .resumeWithoutReview
+      } else if isForced { .forceResume } else { .resume }
+    let note =
+      servesBackup
+      ? "serving the backup's values: " : isForced && commit != nil ? "with --force: " : ""
+    self.init(action, of: commit, by: record.by, reason: note + record.reason, time: record.time)
   }
 }

@@ -20,6 +20,7 @@ final class SourceRun {
   ) {
     var options = options
     options.name = opening.name
+    options.reviewDecision = actual.suspension?.withoutReview
     inputs = RunInputs(
       source: reconciler.source, cache: reconciler.cache(for: options), clock: reconciler.clock,
       options: options,

@@ -78,6 +78,11 @@ struct StateReader {
     if suspension.isSuspended {
       suspension.by = try await records.signer(of: stored, claiming: suspension.by).name
     }
+    if let claimed = suspension.withoutReview?.override.by {
+      suspension.withoutReview?.override.by = try await records.signer(
+        of: stored, claiming: claimed
+      ).name
+    }
     actual.suspension = suspension
     actual.suspensionRevision = stored.modRevision
   }

@@ -273,6 +273,9 @@ final class StepRunner {
       store.actual.isCatchingUp && !inputs.options.plansAhead ? [] : publication.included
     let silent: Set<CommitID> = await unrelated.commits(of: publication)
     var marked: Publication = publication
+    if marked.reviewOverride == nil, !store.actual.keepsHead(at: publication.files) {
+      marked.reviewOverride = try await inputs.reviewOverride(after: store.actual.head)
+    }
     marked.isUnrelated = silent.contains(facts.commit)
     // No earlier commit shows which mistakes of a first sync or a catch-up were live.
     let isExempt: Bool = store.actual.head == nil || store.actual.restore != nil

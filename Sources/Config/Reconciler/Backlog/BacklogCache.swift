@@ -46,6 +46,7 @@ final class BacklogCache: @unchecked Sendable {
   private var results: [Key: (result: Result, premises: [Premise])] = [:]
   private var files: LiveFiles?
   private var flags: [Bool] = []
+  private var reviewDecision: ReviewDecision?
   /// See `ReviewFacts.generation`.
   private var reviewGeneration: Int = 0
   private var bytes: Int = 0
@@ -67,8 +68,9 @@ final class BacklogCache: @unchecked Sendable {
       options.acceptsLostHead,
       options.plansAhead, options.reviewOverride != nil,
     ]
-    let cache: BacklogCache = flags == wanted ? self : BacklogCache()
-    cache.flags = wanted
+    let cache: BacklogCache =
+      flags == wanted && reviewDecision == options.reviewDecision ? self : BacklogCache()
+    (cache.flags, cache.reviewDecision) = (wanted, options.reviewDecision)
     return cache
   }
 

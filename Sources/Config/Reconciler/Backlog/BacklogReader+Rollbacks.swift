@@ -22,7 +22,8 @@ extension BacklogReader {
           commit.denial = revert.verdict.compilation.diagnostics
         }
         commit.doubt = revert.verdict.doubt
-        if let doubt: ReviewDoubt = commit.doubt, refuses(doubt),
+        if let doubt: ReviewDoubt = commit.doubt,
+          refuses(doubt, at: commits.count, after: baseline),
           try await judge.pullRequest(of: id, within: inputs.tip) == nil
         {
           commit.denial = doubt.errors

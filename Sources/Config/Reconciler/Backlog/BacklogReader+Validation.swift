@@ -56,7 +56,7 @@ extension BacklogReader {
       commit.standing = .partial
       commit.doubt = nil
     } else {
-      try await validate(&commit, after: &chain, in: &backlog, history: history)
+      try await validate(&commit, at: index, after: &chain, in: &backlog, history: history)
     }
     backlog.commits[index] = commit
     guard let revision: PendingRevision = commit.revision else { return }
@@ -68,12 +68,13 @@ extension BacklogReader {
   }
 
   private func validate(
-    _ commit: inout WaitingCommit, after chain: inout Chain, in backlog: inout Backlog,
+    _ commit: inout WaitingCommit, at index: Int, after chain: inout Chain,
+    in backlog: inout Backlog,
     history: LiveHistory
   ) async throws {
     switch try await result(for: commit.facts, after: chain, live: backlog.live) {
     case .doubted(let doubt):
-      let isRefused: Bool = refuses(doubt)
+      let isRefused: Bool = refuses(doubt, at: index, after: backlog.baseline)
       commit.doubt = doubt
       commit.standing = isRefused ? .refused(doubt.errors) : .undecided
       if !isRefused { chain.undecided = doubt }

@@ -24,6 +24,8 @@ struct Baseline {
   var catchUpCount: Int = 0
   /// The number of waiting commits that may have been live before.
   var presumedLiveCount: Int = 0
+  /// True if the store was restored, and the source has yet to catch up.
+  var isRestored: Bool = false
   /// The files that must be written before any waiting commit.
   var restoring: CatchUp?
   /// True if consumers wait for the end of a restore, and the reconciler has the branch's latest commit.
@@ -31,7 +33,7 @@ struct Baseline {
 
   /// Returns true if a waiting commit is part of a first sync or a catch-up.
   func mayHaveBeenLive(commitAt index: Int) -> Bool {
-    files == nil || index < max(catchUpCount, presumedLiveCount)
+    files == nil || index < presumedLiveCount || index < catchUpCount && isRestored
   }
 
   /// Returns the excuse that a waiting commit has by its place on the branch.

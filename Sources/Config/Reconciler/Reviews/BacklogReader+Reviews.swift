@@ -45,8 +45,14 @@ extension BacklogReader {
   }
 
   /// Returns true if a commit is refused, and false if it waits.
-  func refuses(_ doubt: ReviewDoubt) -> Bool {
-    switch inputs.reviews {
+  func refuses(_ doubt: ReviewDoubt, at index: Int, after baseline: Baseline) -> Bool {
+    // The review may have held when the commit was new.
+    if reviews.role == .reconciler, inputs.options.isRepeated,
+      baseline.mayHaveBeenLive(commitAt: index)
+    {
+      return false
+    }
+    return switch inputs.reviews {
     case .presumed: true
     case .unavailable: doubt.culprits.isEmpty
     case .from(let provider):

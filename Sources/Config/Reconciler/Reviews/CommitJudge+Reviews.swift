@@ -35,7 +35,8 @@ extension CommitJudge {
       compilation.reviewNeeds, of: try await steps(of: pending, isAlone: isAlone, given: facts),
       given: facts)
     var obstacle: String?
-    switch inputs.reviews {
+    let isDecided = try await inputs.isDecided(reviewOf: pending.latest.facts.commit)
+    switch isDecided ? .presumed : inputs.reviews {
     case .presumed: break
     case .unavailable: obstacle = Self.noProvider
     case .from where inputs.options.requiresSignatures:
@@ -87,6 +88,7 @@ extension CommitJudge {
   }
 
   private func isPresumed(_ commit: CommitID) async throws -> Bool {
+    if try await inputs.isDecided(reviewOf: commit) { return true }
     switch inputs.reviews {
     case .presumed: return true
     case .unavailable: return false

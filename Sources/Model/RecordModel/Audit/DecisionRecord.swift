@@ -4,6 +4,7 @@ package struct DecisionRecord: Hashable, Sendable, Codable {
     case suspend, resume, reject, abort, approve, skip, retry, retire
     case undoReject = "reject --undo"
     case forceResume = "resume --force"
+    case resumeWithoutReview = "resume --without-review"
     case setScope = "source set"
   }
 

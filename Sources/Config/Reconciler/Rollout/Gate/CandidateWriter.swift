@@ -45,7 +45,7 @@ struct CandidateWriter {
       record.delegated = store.actual.delegated.stored
       record.secretVersions = versions
       record.freezeOverride = inputs.options.freezeOverride
-      record.reviewOverride = inputs.options.reviewOverride
+      record.reviewOverride = try await inputs.reviewOverride(after: store.actual.head)
       edits.fences = [claim, StoreTransaction.Fence(key: records.current.key, modRevision: 0)]
       edits.fences += batch.map { store.actual.rejectionFence(of: $0.commit) }
       edits.fences.append(store.actual.scopeFence)
