@@ -16,7 +16,7 @@ package struct KubernetesError: Error, CustomStringConvertible {
   ///
   /// - Parameter role: the name of the caller's Role, for people.
   package static func cause(of status: Int, message: String, role: String) -> String {
-    if let verb: String = ["get", "create", "patch"].first(where: {
+    if let verb: String = ["get", "create", "patch", "delete"].first(where: {
       message.contains("cannot \($0) resource")
     }) {
       return "\(role) lacks the verb '\(verb)'"

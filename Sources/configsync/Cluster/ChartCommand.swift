@@ -7,7 +7,7 @@ import KubernetesSink
 struct ChartCommand: AsyncParsableCommand {
   static let configuration: CommandConfiguration = .init(
     commandName: "chart-job", abstract: "Run a Job of the Helm chart.", shouldDisplay: false,
-    subcommands: [Secrets.self, Permissions.self])
+    subcommands: [Secrets.self, Permissions.self, EndBootstrap.self])
 
   struct Secrets: AsyncParsableCommand {
     static let configuration: CommandConfiguration = .init(
@@ -34,6 +34,24 @@ struct ChartCommand: AsyncParsableCommand {
       } catch {
         throw CommandFailure(.no, printableLine("\(error)"))
       }
+    }
+  }
+
+  struct EndBootstrap: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = .init(
+      commandName: "end-bootstrap",
+      abstract: "Delete the ConfigMap that lets a release's members bootstrap a cluster.")
+
+    @Option(help: "The name of the ConfigMap.") var configMap: String
+    @Option(help: "The release's namespace.") var namespace: String
+
+    func run() async throws {
+      do {
+        try await EndBootstrapJob(configMap: configMap, namespace: namespace).run()
+      } catch {
+        throw CommandFailure(.no, printableLine("\(error)"))
+      }
+      print("the members can no longer bootstrap a cluster")
     }
   }
 

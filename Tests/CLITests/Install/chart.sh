@@ -46,6 +46,19 @@ for preset in /dev/null "$chart"/presets/*.yaml; do
   prints_exactly Secret awk '/^kind:/ { kind = $2 } /chat.example.com/ { print kind }' all.yaml
 done
 
+# Flux passes objects and hooks through Kustomize, which refuses a repeated name. The copy acts as if Helm had found a larger cluster.
+cp -r "$chart" connected
+sed -i -E '/^\{\{ if .*lookup "v1" "ConfigMap"/s/.*/true/; /^\{\{ dig .*configsync\/members/s/.*/5/' connected/templates/_lifecycle.tpl
+for state in new existing; do
+  chart=connected render -f connected/presets/production.yaml --set "run.config.sources[0].url=/repo,initialClusterState=$state"
+  "$python" - <<'END'
+import yaml
+names = [(item["kind"], item["metadata"]["name"]) for item in yaml.safe_load_all(open("all.yaml")) if item]
+assert len(names) == len(set(names)), names
+assert {("Job", "store-configsync-prune"), ("Job", "store-configsync-end-bootstrap")} <= set(names), names
+END
+done
+
 production() { helm template store "$chart" -f "$chart/presets/production.yaml" --set 'run.config.sources[0].url=/repo' "$@"; }
 roles_job() { production -s templates/permissions-job.yaml "$@" | grep -o 'store-configsync-roles-.*'; }
 same "$(roles_job --set logLevel=debug)" "$(roles_job)"

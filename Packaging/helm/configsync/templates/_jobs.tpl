@@ -44,6 +44,27 @@ template:
     volumes: {{- nindent 6 .volumes }}
 {{- end }}
 
+{{- /* A Job's service account, with its Role. Takes (list METADATA RULES), the latter as YAML. */}}
+{{- define "jobAccount" -}}
+{{- $metadata := first . -}}
+apiVersion: v1
+kind: ServiceAccount
+metadata: {{ toJson $metadata }}
+automountServiceAccountToken: false
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {{ toJson $metadata }}
+rules: {{- last . | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {{ toJson $metadata }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $metadata.name }}}
+subjects:
+  - {kind: ServiceAccount, name: {{ $metadata.name }}, namespace: {{ quote $metadata.namespace }}}
+{{- end }}
+
 {{- define "rootVolume" -}}
 - {name: root, secret: {secretName: {{ include "secret" (list . "root") }}, defaultMode: 0440}}
 {{- end }}

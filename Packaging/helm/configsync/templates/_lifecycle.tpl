@@ -58,11 +58,19 @@ metadata:
 data: {CONFIGSYNC_INITIAL_CLUSTER_STATE: {{ index . 2 }}}
 {{- end }}
 
-{{- /* A hook that deletes the bootstrap ConfigMap, by replacing it with one that Helm then removes. Takes (list $ HOOKS). */}}
+{{- /* The hooks that delete the bootstrap ConfigMap, after all others. Takes (list $ HOOKS). */}}
 {{- define "endBootstrap" }}
+{{- $root := first . }}
+{{- $name := print (include "name" $root) "-end-bootstrap" }}
+{{- $map := include "bootstrapMap" $root }}
 {{- $annotations := dict "helm.sh/hook" (last .) "helm.sh/hook-weight" "1" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
+{{- $rules := list (dict "apiGroups" (list "") "resources" (list "configmaps") "verbs" (list "delete") "resourceNames" (list $map)) }}
+{{- $args := list "chart-job" "end-bootstrap" (print "--config-map=" $map) (print "--namespace=" $root.Release.Namespace) }}
+{{- $mounts := list (dict "name" "token" "mountPath" "/var/run/secrets/kubernetes.io/serviceaccount" "readOnly" true) }}
 ---
-{{ include "stateConfigMap" (list (first .) (include "bootstrapMap" (first .)) "existing" $annotations) }}
+{{ include "jobAccount" (list (dict "name" $name "namespace" $root.Release.Namespace "annotations" $annotations) (toYaml $rules)) }}
+---
+{{ include "job" (dict "root" $root "name" "end-bootstrap" "account" $name "annotations" (merge (dict "helm.sh/hook-weight" "2") $annotations) "backoffLimit" 3 "args" $args "mounts" $mounts "volumes" (include "tokenVolume" "token")) }}
 {{- end }}
 
 {{- /* Refuses a change of replicaCount that would leave pods unable to start. */}}

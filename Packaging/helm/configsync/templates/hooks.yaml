@@ -8,7 +8,8 @@
 
 {{- /*
 The release's own ConfigMap always says `existing`, because `helm rollback` and Flux's drift correction restore it. For the first
-start, a hook overrides it with a second ConfigMap, and another hook deletes that one once the cluster runs.
+start, a hook overrides it with a second ConfigMap, and a Job deletes that one once the cluster runs. No two hooks may
+have the same kind and name, because Flux passes them through Kustomize.
 */}}
 {{- if include "hasBootstrapHooks" . }}
 {{- $before := "pre-install,pre-upgrade" }}

@@ -38,28 +38,7 @@
 {{- range $secrets }}{{ $secretNames = print $name "-" . | append $secretNames }}{{ end }}
 {{- $claims := list }}
 {{- range until 5 }}{{ $claims = printf "data-%s-%d" $name . | append $claims }}{{ end }}
-apiVersion: v1
-kind: ServiceAccount
-metadata: {{ toJson $metadata }}
-automountServiceAccountToken: false
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata: {{ toJson $metadata }}
-rules:
-  # RBAC can't restrict `create` by name.
-  - {apiGroups: [""], resources: [secrets, configmaps], verbs: [create]}
-  - {apiGroups: [""], resources: [secrets], verbs: [get, patch], resourceNames: {{ toJson $secretNames }}}
-  - {apiGroups: [""], resources: [configmaps], verbs: [get, patch], resourceNames: [{{ $name }}-ca]}
-  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get], resourceNames: {{ toJson $claims }}}
-  - {apiGroups: [apps], resources: [statefulsets], verbs: [get], resourceNames: [{{ quote $name }}]}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata: {{ toJson $metadata }}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $own }}}
-subjects:
-  - {kind: ServiceAccount, name: {{ $own }}, namespace: {{ .Release.Namespace | quote }}}
+{{ include "jobAccount" (list $metadata (include "secretsJobRules" (list $name $secretNames $claims))) }}
 ---
 {{- $args := list "chart-job" "secrets" (print "--stateful-set=" $name) (print "--namespace=" .Release.Namespace) (print "--cluster-domain=" .Values.clusterDomain) }}
 {{- range $parts }}{{ $args = print "--part=" . | append $args }}{{ end }}
@@ -73,4 +52,14 @@ subjects:
 {{- $_ := set $job "annotations" (merge (dict "helm.sh/hook-weight" "-1" "helm.sh/hook-delete-policy" "before-hook-creation") $annotations) }}
 {{- end }}
 {{ include "job" $job }}
+{{- end }}
+
+{{- /* Takes (list NAME SECRETS CLAIMS). */}}
+{{- define "secretsJobRules" -}}
+# RBAC can't restrict `create` by name.
+- {apiGroups: [""], resources: [secrets, configmaps], verbs: [create]}
+- {apiGroups: [""], resources: [secrets], verbs: [get, patch], resourceNames: {{ index . 1 | toJson }}}
+- {apiGroups: [""], resources: [configmaps], verbs: [get, patch], resourceNames: [{{ first . }}-ca]}
+- {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get], resourceNames: {{ last . | toJson }}}
+- {apiGroups: [apps], resources: [statefulsets], verbs: [get], resourceNames: [{{ first . | quote }}]}
 {{- end }}
