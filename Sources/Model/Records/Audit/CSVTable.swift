@@ -2,6 +2,8 @@
 package struct CSVTable: Sendable {
   /// The characters that start a formula, with their full-width forms.
   private static let formulaStarts: Set<Unicode.Scalar> = Set("=+-@＝＋－＠".unicodeScalars)
+  /// The characters after which a spreadsheet may start a cell, despite the quotes.
+  private static let separators: Set<Unicode.Scalar> = [";", "\t", "\n", "\r"]
 
   /// Excel needs the byte order mark to read UTF-8.
   package private(set) var text: String = "\u{feff}"
@@ -22,19 +24,29 @@ package struct CSVTable: Sendable {
   package static func cell(account: String) -> String { String(account.trimmingPrefix("@")) }
 
   /// Quotes a cell, and puts an apostrophe before a formula. Spreadsheets that split at semicolons
-  /// ignore the quotes, so a cell may also start after a semicolon, or on a new line.
+  /// or tabs ignore the quotes, so a cell may also start after one of those, or on a new line.
+  /// Other control characters become U+FFFD.
   package static func cell(_ text: String) -> String {
     var result = String.UnicodeScalarView()
     var isAtStart: Bool = true
     for scalar in text.unicodeScalars {
       if isAtStart, formulaStarts.contains(scalar) { result.append("'") }
       if scalar == "\"" { result.append(scalar) }
-      result.append(scalar.value < 0x20 && scalar != "\n" ? " " : scalar)
+      let isSeparator = separators.contains(scalar)
+      result.append(isControl(scalar) && !isSeparator ? "\u{fffd}" : scalar)
       let isBlank: Bool =
-        scalar.value < 0x20 || scalar == "\"" || scalar.properties.isWhitespace
+        isControl(scalar) || scalar == "\"" || scalar.properties.isWhitespace
         || scalar.properties.isDefaultIgnorableCodePoint
-      isAtStart = scalar == ";" || scalar == "\n" || isAtStart && isBlank
+      isAtStart = isSeparator || isAtStart && isBlank
     }
     return "\"\(result)\""
+  }
+
+  /// Returns true for a C0 or C1 control character, or one that reorders the text after it.
+  private static func isControl(_ scalar: Unicode.Scalar) -> Bool {
+    switch scalar.value {
+    case 0..<0x20, 0x7f...0x9f, 0x202a...0x202e, 0x2066...0x2069: true
+    default: false
+    }
   }
 }
