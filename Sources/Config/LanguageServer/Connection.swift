@@ -12,6 +12,8 @@ package final class Connection: Sendable {
 
   /// The most messages that wait. Then the server stops reading, so the editor's writes block and nothing is lost.
   private static let waitingMessages: Int = 32
+  /// A message counts once more for each multiple of this size, so that large ones can't fill the memory.
+  private static let bytesPerMessage: Int = FrameReader.maximumMessageBytes / waitingMessages
   /// See `WorkingTreeWatch`. Its scans then take 2 % of a processor.
   private static let restFactor: Int = 50
 
@@ -39,7 +41,7 @@ package final class Connection: Sendable {
       var answers: [OutgoingMessage] = []
       switch event {
       case .frame(let frame):
-        room.signal()
+        defer { for _ in 0..<Self.weight(of: frame) { room.signal() } }
         switch frame {
         case .message(let bytes): answers += await [session.receive(bytes)].compactMap(\.self)
         case .malformed(let error): answers.append(.error(nil, error))
@@ -57,8 +59,8 @@ package final class Connection: Sendable {
           return $0 == 0
         })
       else { continue }
-      update(&watches, for: session.workspace.sources)
-      guard
+      update(&watches, for: session.workspace)
+      guard send(session.notices()),
         send(
           await session.diagnostics().map { .notification("textDocument/publishDiagnostics", $0) })
       else { return false }
@@ -69,9 +71,14 @@ package final class Connection: Sendable {
   private func post(_ events: [Event]) {
     waiting.withLock { $0 += events.count }
     for event in events {
-      if case .frame = event { room.wait() }
+      if case .frame(let frame) = event { for _ in 0..<Self.weight(of: frame) { room.wait() } }
       self.events.continuation.yield(event)
     }
+  }
+
+  private static func weight(of frame: FrameReader.Frame) -> Int {
+    guard case .message(let bytes) = frame else { return 1 }
+    return min(waitingMessages, 1 + bytes.count / bytesPerMessage)
   }
 
   private func read() {
@@ -97,16 +104,21 @@ package final class Connection: Sendable {
   }
 
   /// Starts a watch for each new source, before its files are read, and ends those of the sources that are gone.
-  private func update(_ watches: inout [String: Task<Void, any Error>], for sources: [EditedSource])
-  {
+  private func update(_ watches: inout [String: Task<Void, any Error>], for workspace: Workspace) {
+    let sources = workspace.sources
     for root in watches.keys where !sources.contains(where: { $0.root == root }) {
       watches.removeValue(forKey: root)?.cancel()
     }
     for source in sources where watches[source.root] == nil {
-      // A watch closes its repository's files after each scan.
-      guard let own = try? GitRepository(source.root, directory: source.repository.directory),
-        let start = try? WorkingTreeWatch(of: own, restFactor: Self.restFactor)
-      else { continue }
+      let start: WorkingTreeWatch
+      do {
+        // A watch closes its repository's files after each scan.
+        let own = try GitRepository(source.root, directory: source.repository.directory)
+        start = try WorkingTreeWatch(of: own, restFactor: Self.restFactor)
+      } catch {
+        workspace.report("can't watch '\(source.root)' for changes by other programs: \(error)")
+        continue
+      }
       source.invalidateDisk()
       watches[source.root] = Task { [self] in
         var watch: WorkingTreeWatch = start

@@ -27,8 +27,15 @@ final class LanguageSession {
       return nil
     } catch {
       return message.id.map { .error($0, error) }
-        ?? .notification("window/showMessage", ErrorNotice(message: "configsync: \(error.message)"))
+        ?? Self.notice(error.message)
     }
+  }
+
+  /// Returns a notice for each new reason why a source can't be served.
+  func notices() -> [OutgoingMessage] { workspace.takeFailures().map(Self.notice) }
+
+  private static func notice(_ message: String) -> OutgoingMessage {
+    .notification("window/showMessage", ErrorNotice(message: "configsync: \(message.printable)"))
   }
 
   /// Returns the diagnostics that have changed. A caller waits until it has no more messages, so that a burst of edits is

@@ -15,8 +15,10 @@ struct LSPCommand: AsyncParsableCommand {
         configsync lsp
       """)
 
-  /// The protocol recommends this flag, and some clients always pass it.
+  /// The protocol recommends these flags, and some clients always pass them.
   @Flag(help: .hidden) var stdio: Bool = false
+  /// Ignored, since the server exits when its input is closed.
+  @Option(name: .customLong("clientProcessId"), help: .hidden) var clientProcessID: String?
 
   func run() async throws {
     // A partial clone must not fetch. Older versions of Git know only the second variable.

@@ -12,4 +12,4 @@ before=$(state)
 PARTIAL=$work/partial CONFIGSYNC_SECRET_KEY=$key \
   "$(python_of editors)" -B -m pytest -qx -s -p no:cacheprovider -o asyncio_mode=auto "$here/protocol.py" -k read_only
 same "$(diff <(echo "$before") <(state) || true)" ''
-says 1 '"code":-32700' configsync lsp < <(printf 'Content-Length: 1\r\n\r\n{')
+says 1 '"code":-32700' configsync lsp --clientProcessId=1 < <(printf 'Content-Length: 1\r\n\r\n{')

@@ -37,7 +37,10 @@ struct DiagnosticsPublisher {
         shown[file.uri, default: []] += file.shown
       }
     }
-    return (changed.subtracting(edited).sorted() + edited).map { uri in
+    // Two URIs may be spellings of one file, so an empty list must not follow the diagnostics that replace it.
+    let others = changed.subtracting(edited).sorted()
+    let ordered = others.filter { shown[$0] == nil } + others.filter { shown[$0] != nil } + edited
+    return ordered.map { uri in
       PublishedDiagnostics(
         uri: uri, version: documents.first { $0.uri == uri }?.version, diagnostics: shown[uri] ?? []
       )

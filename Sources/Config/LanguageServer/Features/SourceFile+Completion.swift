@@ -80,7 +80,7 @@ extension SourceFile {
   ) -> CompletionItem {
     CompletionItem(
       label: TerminalText.line(label), kind: kind, detail: suggestion.value?.excerpt,
-      documentation: suggestion.description,
+      documentation: suggestion.description?.printable,
       filterText: filter, textEdit: .init(range: range, newText: new))
   }
 }

@@ -62,7 +62,8 @@ extension SourceFile {
     let isByEnvironment: Bool = Set(rows.compactMap(\.environment)).count == rows.count
     let lines: [String] = rows.prefix(Self.hoverRows).map { row in
       let name: String =
-        isByEnvironment ? markup.text(row.environment ?? "") : markup.code(row.key.text)
+        isByEnvironment
+        ? markup.text(TerminalText.line(row.environment ?? "")) : markup.code(row.key.text)
       guard let value: VisibleValue = row.value else { return "- \(name): not set" }
       let origin: String? = row.span.map { span in
         " from "
@@ -79,8 +80,8 @@ struct Markup {
   let kind: Hover.Contents.Kind
 
   func text(_ text: String) -> String {
-    guard kind == .markdown else { return text }
-    return text.unicodeScalars.map {
+    guard kind == .markdown else { return text.printable }
+    return text.printable.unicodeScalars.map {
       "\\`*_[]<>&#|~!".unicodeScalars.contains($0) ? "\\\($0)" : String($0)
     }.joined()
   }

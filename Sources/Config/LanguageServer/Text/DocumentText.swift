@@ -1,3 +1,4 @@
+import Compiler
 import ConfigModel
 
 /// A text with its lines. It converts between byte offsets, the protocol's positions and the compiler's.
@@ -5,12 +6,18 @@ struct DocumentText: Sendable {
   private static let byteOrderMark: [UInt8] = [0xef, 0xbb, 0xbf]
 
   private(set) var bytes: [UInt8]
+  /// The offset of each line. Ranges would take 16 times the size of a text of empty lines.
+  private var starts: [UInt32]
+
   /// The range of each line, without its LF, CRLF or CR.
-  private(set) var lines: [Range<Int>]
+  var lines: LazyMapCollection<Range<Int>, Range<Int>> { starts.indices.lazy.map(range(ofLine:)) }
+
+  /// The memory that the text and its lines take.
+  var storedBytes: Int { bytes.count + starts.count * MemoryLayout<UInt32>.stride }
 
   init(_ bytes: [UInt8]) {
     self.bytes = bytes
-    lines = Self.lines(of: bytes)
+    starts = Self.starts(in: bytes)
   }
 
   /// Takes a file as an editor shows it: without a byte order mark.
@@ -19,10 +26,16 @@ struct DocumentText: Sendable {
   }
 
   /// - Parameter range: nil for the whole text.
-  mutating func replace(_ range: TextRange?, with text: String) {
+  /// - Returns: false if the text would exceed the compiler's limit for a file. It is then unchanged.
+  mutating func replace(_ range: TextRange?, with text: String) -> Bool {
     let (start, end) = range.map { (offset(of: $0.start), offset(of: $0.end)) } ?? (0, bytes.count)
-    bytes.replaceSubrange(min(start, end)..<max(start, end), with: text.utf8)
-    lines = Self.lines(of: bytes)
+    guard bytes.count - abs(end - start) + text.utf8.count <= CompilerLimits.fileBytes else {
+      return false
+    }
+    // A new array gives back the capacity of a longer text.
+    self = DocumentText(
+      Array(bytes[..<min(start, end)]) + Array(text.utf8) + bytes[max(start, end)...])
+    return true
   }
 
   /// A position beyond its line stands for the line's end, and one beyond the last line for the text's.
@@ -77,7 +90,7 @@ struct DocumentText: Sendable {
     var (low, high) = (0, lines.count - 1)
     while low < high {
       let middle: Int = (low + high + 1) / 2
-      if lines[middle].lowerBound <= offset { low = middle } else { high = middle - 1 }
+      if starts[middle] <= offset { low = middle } else { high = middle - 1 }
     }
     return low
   }
@@ -91,13 +104,19 @@ struct DocumentText: Sendable {
     UTF8.isContinuation(byte) ? 0 : byte >= 0xf0 ? 2 : 1
   }
 
-  private static func lines(of bytes: [UInt8]) -> [Range<Int>] {
-    var lines: [Range<Int>] = []
-    var start: Int = 0
+  private func range(ofLine line: Int) -> Range<Int> {
+    let start = Int(starts[line])
+    guard line + 1 < starts.count else { return start..<bytes.count }
+    let last = Int(starts[line + 1]) - 1
+    return start..<(last > start && bytes[last - 1] == 0x0d ? last - 1 : last)
+  }
+
+  private static func starts(in bytes: [UInt8]) -> [UInt32] {
+    var starts = [UInt32(0)]
     for (offset, byte) in bytes.enumerated() where byte == 0x0a || byte == 0x0d {
-      if byte == 0x0d || offset == 0 || bytes[offset - 1] != 0x0d { lines.append(start..<offset) }
-      start = offset + 1
+      if byte == 0x0a, offset > 0, bytes[offset - 1] == 0x0d { starts.removeLast() }
+      starts.append(UInt32(offset + 1))
     }
-    return lines + [start..<bytes.count]
+    return starts
   }
 }

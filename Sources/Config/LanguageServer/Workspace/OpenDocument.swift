@@ -1,3 +1,4 @@
+import ConfigModel
 import Foundation
 
 /// A file whose text the editor owns.
@@ -10,34 +11,51 @@ struct OpenDocument {
   var version: Int
   /// A number that no other text of any document has had.
   var revision: Int
-  var text: DocumentText
+  var text: DocumentText = .init([])
 
-  /// Returns nil unless the URI names a local file.
-  init?(_ item: OpenParameters.Item, revision: Int) {
-    guard let url = URL(string: item.uri), url.isFileURL,
-      ["", "localhost"].contains(url.host() ?? "")
-    else { return nil }
-    uri = item.uri
-    path = url.standardized.path(percentEncoded: false)
-    // These may have been percent-encoded.
-    guard path.hasPrefix("/"), path.utf8.count < PATH_MAX, !path.utf8.contains(0),
-      !path.utf8.split(separator: UInt8(ascii: "/")).contains(where: {
-        $0.elementsEqual("..".utf8) || $0.elementsEqual(".".utf8)
-      })
-    else { return nil }
+  /// Creates a document without text; nil unless the URI names a local file.
+  init?(uri: String, version: Int, revision: Int) {
+    guard let path = Self.path(in: uri) else { return nil }
+    self.uri = uri
+    self.path = path
     realPath = Self.resolved(URL(filePath: path)).path(percentEncoded: false)
-    version = item.version
+    self.version = version
     self.revision = revision
-    text = DocumentText(Array(item.text.utf8))
   }
 
   /// The innermost directory above the file that exists.
-  var directory: String {
-    sequence(first: URL(filePath: realPath).deletingLastPathComponent()) {
-      $0.deletingLastPathComponent()
+  var directory: String { directory(containing: "") ?? "/" }
+
+  /// Returns the innermost directory above the file that has an entry, with a trailing slash.
+  func directory(containing name: String) -> String? {
+    guard let parent = ConfigPath(escaped: realPath).parent else { return nil }
+    return sequence(first: parent, next: \.parent).lazy.map(\.inside).first {
+      FileManager.default.fileExists(atPath: $0 + name)
     }
-    .lazy.map { $0.path(percentEncoded: false) }.first(
-      where: FileManager.default.fileExists(atPath:)) ?? "/"
+  }
+
+  /// Editors escape different characters. If one is left unescaped, `URL` escapes the whole path again.
+  private static func path(in uri: String) -> String? {
+    guard let match = uri.prefixMatch(of: location) else { return nil }
+    var names = [String]()
+    for written in ConfigPath.segments(of: String(match.1)) where !["", "."].contains(written) {
+      guard written != ".." else {
+        _ = names.popLast()
+        continue
+      }
+      guard let name = ConfigPath.unescape(written) else { return nil }
+      names.append(name)
+    }
+    let path = "/" + names.joined(separator: "/")
+    // These may have been percent-encoded.
+    let isPlain =
+      !path.utf8.contains(0) && !ConfigPath.segments(of: path).contains { $0 == "." || $0 == ".." }
+    return isPlain && path.utf8.count < PATH_MAX ? path : nil
+  }
+
+  /// The start of a local file's URI, with its path.
+  private static var location: Regex<(Substring, Substring)> {
+    #/(?i)file:(?://(?:localhost)?|(?!//))(/[^?#]*)/#.matchingSemantics(.unicodeScalar)
   }
 
   /// Resolves the symbolic links of the part that exists.

@@ -52,9 +52,12 @@ final class SourcePlaces {
       }
     return EditorDiagnostic(
       range: location(of: found.span).range, severity: severity, code: found.code.rawValue,
-      message: found.message + (found.hint.map { "\nhint: \($0)" } ?? ""),
+      message: (found.message + (found.hint.map { "\nhint: \($0)" } ?? "")).printable,
       relatedInformation: found.related.isEmpty
-        ? nil : found.related.map { .init(location: location(of: $0.span), message: $0.message) })
+        ? nil
+        : found.related.map {
+          .init(location: location(of: $0.span), message: $0.message.printable)
+        })
   }
 
   /// A file that can't be read has a diagnostic of its own, at its start.
