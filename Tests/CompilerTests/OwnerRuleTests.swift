@@ -101,6 +101,68 @@ struct OwnerRuleTests {
     binding("team", isAdded: false, by: "eve@x", isValid: false),
   ]
 
+  private static let open: String = "/: ['@r'], /dev/: []"
+  private static let schema: [String: String] = [
+    "dev/api.yaml": "$schema: ../.s.json\na: 1", ".s.json": "{}",
+  ]
+
+  private static func files(
+    _ name: String, _ old: [String: String], to new: [String: String], _ expected: String...
+  ) -> Situation {
+    Situation(testDescription: name, owners: open, old: old, new: new, expected: expected)
+  }
+
+  static let emptyLists: [Situation] = [
+    key("an empty list frees values", open, file: "dev/api"),
+    key("also below addresses", "/: [r@x], /*/api/: []", file: "dev/api"),
+    key("but no others", open, file: "prod/api", "a review by @r: 1 key"),
+    key(
+      "a longer entry counts", open + ", /dev/api/: ['@a']", file: "dev/api",
+      "a review by @a: 1 key"),
+    files("a file may come", [:], to: ["dev/api.yaml": "a: 1"]),
+    files("a file may go", ["dev/api.yaml": "a: 1"], to: [:]),
+    rule("adding it needs those above", "/: ['@r']", to: open, "a review by @r: configsync.yaml"),
+    rule("so does removing it", open, to: "/: ['@r']", "a review by @r: configsync.yaml"),
+    rule(
+      "and filling it", open, to: "/: ['@r'], /dev/: ['@e']", "a review by @r: configsync.yaml"),
+    rule("also with addresses", "/: [r@x], /dev/: []", to: "/: [r@x], /dev/: [eve@x]", "denied"),
+    rule(
+      "and an entry below it", open, to: open + ", /dev/api/: ['@e']",
+      "a review by @r: configsync.yaml"),
+    rule(
+      "it doesn't free an entry below it", open + ", /dev/api/: ['@a']", to: open,
+      "a review by @a or @r: configsync.yaml"),
+    rule(
+      "it doesn't hide a takeover of the rules", "/*/api/: ['@a'], /dev/api/: []",
+      to: "/*/api/: ['@a'], /dev/api/: [], /dev/*/: ['@e']", "a review by @a: configsync.yaml"),
+    rule("without owners above, anyone may change it", "/dev/: []", to: "/dev/: ['@e']"),
+    rule(
+      "delegate needs those above", open, to: open + "}\ndelegate: [/dev/x/]\n#",
+      "a review by @r: configsync.yaml"),
+    rule(
+      "a setting needs the outermost owners", "/: [], /prod/: ['@a']",
+      to: "/: [], /prod/: ['@a']}\nprune: {maxDeletes: 9", "a review by @a: configsync.yaml"),
+    files(
+      "access needs those above", [:],
+      to: [
+        "access.yaml":
+          "apiVersion: configsync/v1\nroles: {r: [{prefix: /dev/, access: read}]}\nbindings: [{role: r, identities: [a]}]"
+      ], "a review by @r: access.yaml"),
+    files(
+      "a value with a schema is free", schema,
+      to: schema.merging(["dev/api.yaml": "$schema: ../.s.json\nb: 2"]) { $1 }),
+    files(
+      "but not the schema", schema, to: schema.merging([".s.json": "true"]) { $1 },
+      "a review by @r: .s.json"),
+    files(
+      "even if all keys are replaced", schema,
+      to: ["dev/api.yaml": "$schema: ../.s.json\nb: 2", ".s.json": "true"],
+      "a review by @r: .s.json"),
+    files(
+      "or deleted, since they could return without it", schema, to: [".s.json": "{}"],
+      "a review by @r: dev/api.yaml"),
+  ]
+
   private func tree(_ files: [String: String], settings: String) -> SourceTree {
     let all: [String: String] = files.merging([
       "configsync.yaml": "apiVersion: configsync/v1\n" + settings, "other.yaml": "a: 1",
@@ -108,7 +170,7 @@ struct OwnerRuleTests {
     return SourceTree(contents: all.mapValues { Array($0.utf8) })
   }
 
-  @Test(arguments: situations) func aChangeNeedsItsOwners(_ situation: Situation) {
+  @Test(arguments: situations + emptyLists) func aChangeNeedsItsOwners(_ situation: Situation) {
     let old: SourceTree = tree(
       situation.old, settings: "onCall: [cy@x]\nowners: {\(situation.owners)}")
     let result: Compilation = compile(
@@ -123,7 +185,29 @@ struct OwnerRuleTests {
         == situation.expected)
   }
 
+  @Test(arguments: [(1, 1), (600, 0)])
+  func aCostlyChangeOfOwnersMustBeSplit(changed: Int, needs: Int) {
+    let names = (0..<1000).map { "'@u\($0)'" }.joined(separator: ", ")
+    let trees = [0, changed].map { count in
+      let entries = (0..<600).map { "/t\($0)/: ['@\($0 < count ? "b" : "a")']" }
+      return tree(
+        [:], settings: "onCall: [cy@x]\nowners: {/: [\(names)], \(entries.joined(separator: ", "))}"
+      )
+    }
+    let result = compile(trees[1], after: CommitHistory(by: ["eve@x"]) { $0 == 1 ? trees[0] : nil })
+    #expect(result.reviewNeeds.count == needs)
+    #expect(result.diagnostics.contains { $0.message.contains("comparisons") } == (needs == 0))
+    #expect((result.keySpace == nil) == (needs == 0))
+  }
+
+  @Test func anAccountHasOnlyWellFormedNames() {
+    let valid = ["@a", "@A_1", "@a.b-c", "@a/b/_c-"]
+    let invalid = ["", "@", "a", "@-a", "@.", "@/a", "@a/", "@a//b", "@a/.b", "@a b", "@é", "@a\n"]
+    #expect((valid + invalid).filter { Account($0) != nil } == valid)
+  }
+
   @Test(arguments: [
+    ("owners:\n  /a/:\n", "must be a list"),
     ("onCall: [cy@x]\nowners: {/: ['@a', b@x]}", "both accounts and email addresses"),
     ("owners: {/: ['@a']}", "need 'onCall'"),
     ("onCall: ['@cy']\nowners: {/: [b@x]}", "onCall must be a list of email addresses"),

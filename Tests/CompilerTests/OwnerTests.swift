@@ -209,7 +209,7 @@ struct OwnerTests {
   }
 
   @Test(arguments: [
-    "{/a: []}", "{//a: [a@b]}", "{a: [a@b]}", "{/a%41: [a@b]}", "{/a: [a@b], /a/: [c@d]}",
+    "{/a: }", "{//a: [a@b]}", "{a: [a@b]}", "{/a%41: [a@b]}", "{/a: [a@b], /a/: [c@d]}",
     "{/a: ['Alice <a@b>']}", "{/a: [' a@b']}", "{/a: ['@']}", "{/other: [a@b]}",
   ])
   func whatWouldProtectNothingIsRefused(owners: String) {

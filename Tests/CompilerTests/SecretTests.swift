@@ -127,9 +127,9 @@ struct SecretTests {
     )
   }
 
-  @Test func onlyAnOwnerCopiesASecret() {
+  @Test(arguments: ["", ", /p/a/: []"]) func onlyAnOwnerCopiesASecret(_ entry: String) {
     var files = [
-      "configsync.yaml": "apiVersion: configsync/v1\nowners: {/p/: [ada@example.com]}",
+      "configsync.yaml": "apiVersion: configsync/v1\nowners: {/p/: [ada@example.com]\(entry)}",
       "p/a.yaml": "x: !sealed \(sealed().text)",
     ]
     let before = tree(files)

@@ -91,8 +91,9 @@ struct SpringIdentityTests {
       found?.key.text == "/s/max-size" && found?.steps.map(\.verdict) == [.wins, .overridden])
   }
 
-  @Test func noSpellingEscapesAnOwner() {
-    let owners: String = "owners: {/s/: [dev@b], /s/rate-limit/: [sre@b]}"
+  @Test(arguments: ["/s/: [dev@b]", "/s/: []", "/s/rateLimit/: []"])
+  func noSpellingEscapesAnOwner(entry: String) {
+    let owners: String = "owners: {\(entry), /s/rate-limit/: [sre@b]}"
     for (author, expected) in [("dev@b", "owner.denied"), ("sre@b", "a=1 rateLimit/burst=9")] {
       let history = CommitHistory(by: [author]) {
         $0 == 1 ? tree(low: "a: 1", high: "", settings: owners) : nil

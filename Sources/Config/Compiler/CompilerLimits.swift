@@ -85,6 +85,8 @@ public enum CompilerLimits {
   static let policyValuePlaces: Int = 3
   /// The maximum number of prefixes under `owners`.
   public static let owners = 10_000
+  /// The maximum number of folders and accounts with which the changed entries of `owners` are compared, for one commit.
+  static let ownerComparisons: Int = 500_000
   /// The maximum number of findings about owners. The check stops when it is reached.
   public static let ownerFindings = 1000
   /// The maximum number of grants and members in access.yaml.

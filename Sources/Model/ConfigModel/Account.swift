@@ -7,9 +7,19 @@ package struct Account: Hashable, Comparable, Sendable, CustomStringConvertible 
 
   /// Returns nil unless the text is well-formed, so that the name is safe in a URL.
   package init?(_ text: String) {
-    guard text.unicodeScalars.allSatisfy(\.isASCII),
-      text.wholeMatch(of: #/@\w[\w.-]*(/\w[\w.-]*)*/#) != nil
-    else { return nil }
+    // A regular expression would be compiled again for each name.
+    guard text.utf8.first == UInt8(ascii: "@") else { return nil }
+    var isAtStart = true
+    for byte in text.utf8.dropFirst() {
+      switch Unicode.Scalar(byte) {
+      case "a"..."z", "A"..."Z", "0"..."9", "_": isAtStart = false
+      case ".", "-", "/":
+        guard !isAtStart else { return nil }
+        isAtStart = byte == UInt8(ascii: "/")
+      default: return nil
+      }
+    }
+    guard !isAtStart else { return nil }
     self.init(named: String(text.dropFirst()))
   }
 

@@ -10,9 +10,11 @@ extension OwnerStage {
     }
     var required: [[RulePart]: Set<ConfigPath>] = [:]
     for (document, causes) in changes.documents {
-      // A key that comes or goes needs its owners anyway.
-      for key in last.keySpace.publishedKeys(at: document)
-      where keys[key] != nil && settings.only.contains(key) {
+      // A key that comes or goes needs its owners anyway, unless it is open. Anyone could then delete
+      // it, and bring it back without its schema.
+      let old = last.keySpace.publishedKeys(at: document).filter { keys[$0] != nil || isOpen($0) }
+      let new = causes.isEmpty ? [] : ([document] + keys.publishedKeys(at: document)).filter(isOpen)
+      for key in old + new where settings.only.contains(key) {
         guard let entry = entry(governing: key) else { continue }
         if causes.isEmpty {
           requireForMove(of: key, by: entry, unless: &required[[], default: []])
@@ -40,14 +42,16 @@ extension OwnerStage {
     ) { "\(part) is changed by \($0), who does not own '\(entry.prefix)'" }
   }
 
-  /// No rule has changed, but the key has moved to a file with other schemas.
+  /// No rule has changed, but the key has moved to a file with other schemas, or its file is gone.
   private mutating func requireForMove(
     of key: ConfigPath, by entry: Owners, unless required: inout Set<ConfigPath>
   ) {
-    guard required.insert(entry.prefix).inserted, let place = keys[key]?.origin else { return }
+    guard required.insert(entry.prefix).inserted else { return }
+    let place = keys[key]?.origin ?? SourceSpan(file: last?.keySpace[key]?.origin.file ?? "")
+    let owned = isOpen(key) ? "'\(entry.prefix)'" : "it"
     require(
       [entry], of: attribution.contributorsToFiles(), for: .key(key), under: .restorableRule,
       at: place, key: key
-    ) { "the schemas of '\(key)' are changed by \($0), who does not own it" }
+    ) { "the schemas of '\(key)' are changed by \($0), who does not own \(owned)" }
   }
 }

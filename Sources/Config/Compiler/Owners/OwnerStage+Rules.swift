@@ -7,8 +7,7 @@ extension OwnerStage {
   /// Checks the changes of `owners`, `onCall`, `bots`, `delegate` and access.yaml.
   mutating func checkRules() {
     guard !keepsRules else { return }
-    checkOldEntries()
-    checkNewEntries()
+    checkEntries()
     checkGroup(\.onCall, named: "onCall")
     checkGroup(\.bots, named: "bots")
     checkAccess()
@@ -51,46 +50,51 @@ extension OwnerStage {
     }
   }
 
+  /// A single entry is checked whatever it costs, so that every change is possible in steps.
+  private mutating func checkEntries() {
+    let changed = owners.entries.filter { !$0.owners.hasMembers(of: settings.owners[$0.folder]) }
+    let added = settings.owners.entries.filter { owners[$0.folder] == nil }
+    var comparisons = 0
+    for (folder, _) in changed + added where changed.count + added.count > 1 {
+      comparisons += owners.comparisons(for: folder)
+      guard comparisons <= CompilerLimits.ownerComparisons else { return denyForCost() }
+    }
+    for (folder, old) in changed { check(old: old, at: folder) }
+    for (folder, new) in added { check(new: new, at: folder) }
+  }
+
   /// An entry may be changed by its own owners, or by all who would own its keys without it.
   /// Otherwise an author could take over a prefix with one commit, and change its keys with the next.
-  private mutating func checkOldEntries() {
-    for (folder, old) in owners.entries where !old.hasMembers(of: settings.owners[folder]) {
-      let authors: [Contributor] = contributors(toOwnersOf: folder)
-      var seen: Set<ConfigPath?> = []
-      for part in owners.parts(of: folder) {
-        let matches: [Owners] = owners.matches(part)
-        guard part == folder || matches.first?.prefix == old.prefix else { continue }
-        let next: Owners? = matches.drop { $0.prefix != old.prefix }.dropFirst().first.flatMap {
-          old.mayBeReplaced(by: $0) ? $0 : nil
-        }
-        guard seen.insert(next?.prefix).inserted else { continue }
-        require(
-          [old, next].compactMap(\.self), of: authors, for: .file(Settings.fileName),
-          under: .ownership,
-          at: settings.owners[folder]?.span ?? Self.settingsPlace, key: folder
-        ) {
-          "the owners of '\(old.prefix)' are changed by \($0), who is not one of them"
-        }
+  private mutating func check(old: Owners, at folder: ConfigPath) {
+    let authors = contributors(toOwnersOf: folder)
+    var seen = Set<ConfigPath?>()
+    for part in owners.parts(of: folder) where part == folder || owners.applies(old, to: part) {
+      let above = owners.matches(part).drop { $0.prefix != old.prefix }.dropFirst()
+      let next = above.first { !$0.isOpen }.flatMap { old.mayBeReplaced(by: $0) ? $0 : nil }
+      let entries = [old, next].compactMap(\.self).filter { !$0.isOpen }
+      guard let first = entries.first, seen.insert(next?.prefix).inserted else { continue }
+      let cause = old.isOpen ? "does not own '\(first.prefix)'" : "is not one of them"
+      require(
+        entries, of: authors, for: .file(Settings.fileName), under: .ownership,
+        at: settings.owners[folder]?.span ?? Self.settingsPlace, key: folder
+      ) {
+        "the owners of '\(old.prefix)' are changed by \($0), who \(cause)"
       }
     }
   }
 
   /// A new entry needs all whose keys it could take over.
-  private mutating func checkNewEntries() {
-    for (folder, new) in settings.owners.entries where owners[folder] == nil {
-      var seen: Set<ConfigPath> = []
-      for part in owners.parts(of: folder)
-      where settings.owners.owners(of: part)?.prefix == new.prefix {
-        guard let old: Owners = owners.owners(of: part), seen.insert(old.prefix).inserted else {
-          continue
-        }
-        require(
-          [old], of: contributors(toOwnersOf: folder), for: .file(Settings.fileName),
-          under: .ownership, at: new.span,
-          key: folder
-        ) {
-          "'\(new.prefix)' is assigned owners by \($0), who does not own '\(old.prefix)'"
-        }
+  private mutating func check(new: Owners, at folder: ConfigPath) {
+    let authors = contributors(toOwnersOf: folder)
+    let change = new.isOpen ? "is left without owners" : "is assigned owners"
+    var seen = Set<ConfigPath>()
+    for part in owners.parts(of: folder) where settings.owners.applies(new, to: part) {
+      guard let old = owners.owners(of: part), seen.insert(old.prefix).inserted else { continue }
+      require(
+        [old], of: authors, for: .file(Settings.fileName), under: .ownership, at: new.span,
+        key: folder
+      ) {
+        "'\(new.prefix)' \(change) by \($0), who does not own '\(old.prefix)'"
       }
     }
   }

@@ -8,7 +8,8 @@ struct OwnerStage {
   private struct NeedKey: Hashable {
     let rule: Rule
     let parts: [RulePart]
-    let owners: Set<Account>
+    /// An index into `reviewerLists`.
+    let reviewers: Int
     let commit: CommitID?
   }
 
@@ -28,6 +29,12 @@ struct OwnerStage {
   private var needs: [(key: NeedKey, need: ReviewNeed)] = []
   private var needIndices: [NeedKey: Int] = [:]
   private var denialCounts: [Rule: Int] = [:]
+  /// The distinct lists of accounts that changes need, sorted. A long list is thus not compared for each change.
+  private var reviewerLists: [[Account]] = []
+  private var listsByAccounts: [Set<Account>: Int] = [:]
+  private var listsByPrefixes: [[ConfigPath]: Int] = [:]
+  /// The sorted addresses of the entries that have denied a change.
+  private var addresses: [ConfigPath: [String]] = [:]
 
   /// - Parameter author: the author or signer of the compiled commit.
   init(
@@ -77,7 +84,7 @@ struct OwnerStage {
     if let last, !uses.isEmpty { checkSecrets(uses, after: last.keySpace) }
     for change in diff.changes
     where !settings.delegated.contains(change.key) && settings.only.contains(change.key) {
-      guard let entry = entry(governing: change.key) else { continue }
+      guard !isOpen(change.key), let entry = entry(governing: change.key) else { continue }
       guard mayDeny(under: .keyOwner) else { return }
       // The line of a deleted key may be gone, too, so only its file is named.
       let place = change.new?.origin ?? SourceSpan(file: change.old?.origin.file ?? "")
@@ -91,14 +98,27 @@ struct OwnerStage {
     }
   }
 
-  /// An entry in another spelling counts if it is more specific.
+  /// Returns the nearest entry that has owners.
   func entry(governing key: ConfigPath) -> Owners? {
+    nearestEntry(to: key) { $0.owners(of: $1) }
+  }
+
+  /// Returns true if an empty list lets anyone change the value of a key.
+  func isOpen(_ key: ConfigPath) -> Bool {
+    nearestEntry(to: key) { $0.matches($1).first }?.isOpen == true
+  }
+
+  /// An entry in another spelling counts if it is more specific. In a tie, an open entry yields.
+  private func nearestEntry(to key: ConfigPath, _ find: (OwnerTable, ConfigPath) -> Owners?)
+    -> Owners?
+  {
     let ruling = last?.settings ?? settings
-    return [owners.owners(of: key), ruling.relaxedOwners.owners(of: ruling.identity(of: key))]
-      .compactMap(\.self).min {
-        OwnerTable.precedes(
-          ruling.identity(of: $0.prefix.folder), ruling.identity(of: $1.prefix.folder))
-      }
+    let found = [find(owners, key), find(ruling.relaxedOwners, ruling.identity(of: key))]
+      .compactMap(\.self)
+    return (found.filter { !$0.isOpen } + found.filter(\.isOpen)).min {
+      OwnerTable.precedes(
+        ruling.identity(of: $0.prefix.folder), ruling.identity(of: $1.prefix.folder))
+    }
   }
 
   /// Requires an owner of a key that has a secret for bringing it to another key. Otherwise a
@@ -123,7 +143,7 @@ struct OwnerStage {
       for keys in originals.sorted(by: { $0.lexicographicallyPrecedes($1) })
       where !keys.contains(change.key) {
         let entries: [Owners] = keys.compactMap(owners.owners)
-        // Anyone may copy a secret that a key without owners has.
+        // Anyone may copy a secret that no entry with owners covers. An open one grants no access to it.
         guard entries.count == keys.count else { continue }
         require(
           entries, of: change.authors, for: .key(change.key), under: .keyOwner, at: item.origin,
@@ -149,8 +169,7 @@ struct OwnerStage {
     at place: SourceSpan, key: ConfigPath, _ message: (String) -> String
   ) {
     func isOutside(_ author: Contributor) -> Bool { !entries.contains { author.isAmong($0) } }
-    let accounts = Set(entries.flatMap(\.accounts))
-    guard !accounts.isEmpty else {
+    guard entries.contains(where: { !$0.accounts.isEmpty }) else {
       return deny(
         authors.filter(isOutside), entries[0], under: rule, about: parts, at: place, key: key,
         message)
@@ -161,8 +180,9 @@ struct OwnerStage {
       case .key(let key): attribution.editors(of: key, in: place.file, since: last.keySpace[key])
       case .file(let name): attribution.editors(of: name)
       }
+    let reviewers = reviewerList(of: entries)
     for author in editors + authors where isOutside(author) {
-      let id = NeedKey(rule: rule, parts: parts, owners: accounts, commit: author.commit)
+      let id = NeedKey(rule: rule, parts: parts, reviewers: reviewers, commit: author.commit)
       let index: Int = needIndices[id] ?? needs.count
       if index == needs.count {
         needIndices[id] = index
@@ -170,13 +190,38 @@ struct OwnerStage {
           (
             id,
             ReviewNeed(
-              owners: accounts.sorted(), commit: author.commit, approval: author.approval,
+              owners: reviewerLists[reviewers], commit: author.commit, approval: author.approval,
               span: place
             )
           ))
       }
       if needs[index].need.subjects.last != subject { needs[index].need.subjects.append(subject) }
     }
+  }
+
+  /// Returns the index of the accounts of some entries in `reviewerLists`.
+  private mutating func reviewerList(of entries: [Owners]) -> Int {
+    let prefixes = entries.map(\.prefix)
+    if let known = listsByPrefixes[prefixes] { return known }
+    let accounts = Set(entries.flatMap(\.accounts))
+    let index = listsByAccounts[accounts] ?? reviewerLists.count
+    if index == reviewerLists.count {
+      listsByAccounts[accounts] = index
+      reviewerLists.append(accounts.sorted())
+    }
+    listsByPrefixes[prefixes] = index
+    return index
+  }
+
+  /// Refuses a change of `owners` that would take too long to check.
+  mutating func denyForCost() {
+    denials.append(
+      Objection(
+        .ownership,
+        Diagnostic(
+          .configInvalid, at: SourceSpan(file: Settings.fileName),
+          "the change of 'owners' exceeds the limit of \(CompilerLimits.ownerComparisons) comparisons",
+          hint: "change fewer entries in one commit")))
   }
 
   private mutating func deny(
@@ -186,7 +231,8 @@ struct OwnerStage {
     _ message: (String) -> String
   ) {
     guard let author = denied.first, mayDeny(under: rule) else { return }
-    let names: [String] = entry.people.sorted().map(\.text)
+    let names = addresses[entry.prefix] ?? entry.people.sorted().map(\.text)
+    addresses[entry.prefix] = names
     var hint: String =
       "only a commit by " + names.prefix(OwnerStage.namedInHint).joined(separator: ", ")
       + (names.count > OwnerStage.namedInHint ? " or another owner" : "") + " may change it"

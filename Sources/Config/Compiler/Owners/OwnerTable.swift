@@ -9,6 +9,8 @@ struct Owners: Sendable {
   var people: Set<MailAddress> = []
   /// The users and teams who may approve a pull request with a change.
   var accounts: Set<Account> = []
+  /// True for an empty list: anyone may change the values, while the rules stay with the entries above.
+  var isOpen: Bool = false
 
   /// An address can be faked, so it never stands in for a review.
   func mayBeReplaced(by other: Owners) -> Bool { accounts.isEmpty || !other.accounts.isEmpty }
@@ -23,22 +25,22 @@ struct OwnerTable: Sendable {
   private static let wildcard: String = "*"
 
   private var byFolder: [ConfigPath: Owners] = [:]
-  /// The folders of the entries and all their ancestors, which form a tree.
-  private var nodes: Set<ConfigPath> = []
+  /// The folders of the entries and all their ancestors, which form a tree, each with its children.
+  private var children: [ConfigPath: [ConfigPath]] = [:]
   private var patterns: [ConfigPath] = []
-  /// The accounts of all entries.
-  private(set) var accounts: Set<Account> = []
-
-  var isEmpty: Bool { byFolder.isEmpty }
+  /// The accounts of all entries, each with the place of its first entry.
+  private(set) var places: [Account: SourceSpan] = [:]
+  /// True if no entry names an owner.
+  private(set) var isEmpty: Bool = true
 
   /// All entries, sorted by folder.
   var entries: [(folder: ConfigPath, owners: Owners)] {
     byFolder.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
   }
 
-  /// The entries that no other one contains: only that of `/`, if there is one.
+  /// The entries with owners that no other one contains: only that of `/`, if there is one.
   var outermost: [(folder: ConfigPath, owners: Owners)] {
-    entries.filter { $0.folder.parent.flatMap(owners) == nil }
+    entries.filter { !$0.owners.isOpen && $0.folder.parent.flatMap(owners) == nil }
   }
 
   subscript(_ folder: ConfigPath) -> Owners? { byFolder[folder] }
@@ -50,19 +52,34 @@ struct OwnerTable: Sendable {
   mutating func add(_ owners: Owners, at folder: ConfigPath) -> Bool {
     guard byFolder[folder] == nil else { return false }
     byFolder[folder] = owners
-    nodes.formUnion(sequence(first: folder, next: \.parent))
+    addNode(folder)
     if Self.isPattern(folder) { patterns.append(folder) }
-    accounts.formUnion(owners.accounts)
+    for account in owners.accounts where places[account] == nil { places[account] = owners.span }
+    isEmpty = isEmpty && owners.isOpen
     return true
   }
 
-  /// Returns the same entries under other paths.
-  func indexed(by path: (ConfigPath) -> ConfigPath) -> OwnerTable {
-    entries.reduce(into: OwnerTable()) { $0.add($1.owners, at: path($1.folder)) }
+  private mutating func addNode(_ folder: ConfigPath) {
+    let missing = Array(sequence(first: folder, next: \.parent).prefix { children[$0] == nil })
+    for node in missing.reversed() {
+      children[node] = []
+      if let parent = node.parent { children[parent, default: []].append(node) }
+    }
   }
 
-  /// Returns the entry that governs a key, or nil if the key has no owners.
-  func owners(of key: ConfigPath) -> Owners? { matches(key).first }
+  /// Returns the same entries under other paths. If two get the same path, an open one is dropped.
+  func indexed(by path: (ConfigPath) -> ConfigPath) -> OwnerTable {
+    (entries.filter { !$0.owners.isOpen } + entries.filter(\.owners.isOpen))
+      .reduce(into: OwnerTable()) { $0.add($1.owners, at: path($1.folder)) }
+  }
+
+  /// Returns the entry that governs the rules for a key, which is never an open one; nil if there is none.
+  func owners(of key: ConfigPath) -> Owners? { matches(key).first { !$0.isOpen } }
+
+  /// Returns true if an entry covers a key, and only open entries precede it there.
+  func applies(_ entry: Owners, to key: ConfigPath) -> Bool {
+    matches(key).first { $0.prefix == entry.prefix || !$0.isOpen }?.prefix == entry.prefix
+  }
 
   /// Returns the entries that cover a key, by precedence: the longest first, and among equally long
   /// ones that with the first literal segment.
@@ -74,7 +91,7 @@ struct OwnerTable: Sendable {
     for segment in key.segments(below: key.top) where !level.isEmpty {
       let names: [String] =
         patterns.isEmpty || segment == Self.wildcard ? [segment] : [segment, Self.wildcard]
-      level = level.flatMap { names.map($0.appending(escaped:)) }.filter(nodes.contains)
+      level = level.flatMap { names.map($0.appending(escaped:)) }.filter { children[$0] != nil }
       found = level.compactMap { byFolder[$0] } + found
     }
     return found
@@ -84,8 +101,40 @@ struct OwnerTable: Sendable {
   ///
   /// A `*` that remains stands for a name that no entry has. So whatever holds for the entries that
   /// match these folders holds for all keys, including those that don't exist yet.
+  ///
+  /// - Complexity: O(*n* log *n*) in the folders that overlap the scope.
   func parts(of scope: ConfigPath) -> [ConfigPath] {
-    Set([scope] + byFolder.keys.compactMap { Self.intersection(of: scope, and: $0) }).sorted()
+    let (above, below) = nodes(overlapping: scope)
+    let folders = (above + below).filter { byFolder[$0] != nil }
+    return Set([scope] + folders.compactMap { Self.intersection(of: scope, and: $0) }).sorted()
+  }
+
+  /// Returns the cost of checking a change of one entry: the folders that overlap it, and the accounts that may review it.
+  func comparisons(for scope: ConfigPath) -> Int {
+    let (above, below) = nodes(overlapping: scope)
+    return above.reduce(above.count + below.count) {
+      $0 + ($1 == scope ? 0 : byFolder[$1]?.accounts.count ?? 0)
+    }
+  }
+
+  /// Returns the folders that match a scope's first segments or all of them, and those inside the latter.
+  private func nodes(overlapping scope: ConfigPath) -> (above: [ConfigPath], below: [ConfigPath]) {
+    var level = [scope.top]
+    var above = level
+    for segment in scope.segments(below: scope.top) {
+      level = level.flatMap { node in
+        segment == Self.wildcard
+          ? children[node] ?? []
+          : [segment, Self.wildcard].map(node.appending(escaped:)).filter { children[$0] != nil }
+      }
+      above += level
+    }
+    var below = [ConfigPath]()
+    while !level.isEmpty {
+      level = level.flatMap { children[$0] ?? [] }
+      below += level
+    }
+    return (above, below)
   }
 
   /// Returns each entry that could govern a key under a folder or a pattern.

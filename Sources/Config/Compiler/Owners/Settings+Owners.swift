@@ -4,16 +4,15 @@ extension Settings {
   package var hasOwners: Bool { !owners.isEmpty }
 
   /// The users and teams in `owners`.
-  package var accounts: Set<Account> { owners.accounts }
+  package var accounts: Set<Account> { Set(owners.places.keys) }
 
   package func isOnCall(_ address: String) -> Bool { onCall.contains(MailAddress(address)) }
 
   /// Returns the error for a name in `owners` that the reconciler can't use.
   package func error(aboutOwner name: Account, _ cause: String) -> Diagnostic {
     Diagnostic(
-      .ownerUnknown,
-      at: owners.entries.first { $0.owners.accounts.contains(name) }?.owners.span
-        ?? SourceSpan(file: Settings.fileName), "can't resolve the owner \(name): \(cause)")
+      .ownerUnknown, at: owners.places[name] ?? SourceSpan(file: Settings.fileName),
+      "can't resolve the owner \(name): \(cause)")
   }
 
   /// Sorted.
@@ -23,7 +22,8 @@ extension Settings {
 
   /// Returns the addresses that own every one of the keys, sorted. Keys without owners are ignored.
   package func commonOwners(of keys: [ConfigPath]) -> [String] {
-    let groups: [Set<MailAddress>] = keys.compactMap { owners.owners(of: $0)?.people }
+    let groups: [Set<MailAddress>] = keys.compactMap(owners.owners).uniqued(by: \.prefix).map(
+      \.people)
     guard let first = groups.first else { return [] }
     return groups.reduce(first) { $0.intersection($1) }.sorted().map(\.text)
   }

@@ -159,10 +159,10 @@ public enum ConfigurationSchema {
           "type": "array", "items": {"type": "string", "minLength": 1}
         },
         "owners": {
-          "description": "For each key prefix, in which * matches one segment: the accounts and teams that review its changes, or the email addresses of those who may change it.",
+          "description": "For each key prefix, in which * matches one segment: the accounts and teams that review its changes, or the email addresses of those who may change it. An empty list lets anyone change the values.",
           "type": "object",
           "additionalProperties": {
-            "type": "array", "minItems": 1,
+            "type": "array",
             "items": {"type": "string", "pattern": "^[^@\\s<>,;]*@[^@\\s<>,;]+$"}
           }
         },

@@ -170,12 +170,13 @@ extension SettingsReader {
         member.keySpan, "'\(member.key)' is not a valid key prefix",
         hint: SettingsReader.segmentHint)
     }
-    guard case .sequence(let items) = member.value.content, !items.isEmpty else {
+    guard case .sequence(let items) = member.value.content else {
       return invalid(
         member.value.span,
-        "the owners of '\(member.key)' must be a non-empty list of accounts or email addresses")
+        "the owners of '\(member.key)' must be a list of accounts or email addresses",
+        hint: "to let anyone change the values, write '[]'")
     }
-    var owners = Owners(prefix: prefix, span: member.keySpan)
+    var owners = Owners(prefix: prefix, span: member.keySpan, isOpen: items.isEmpty)
     for item in items {
       if case .string(let name) = item.content, let account = Account(name) {
         owners.accounts.insert(account)

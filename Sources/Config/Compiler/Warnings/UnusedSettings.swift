@@ -82,7 +82,8 @@ struct UnusedSettings {
       else { return nil }
       return Diagnostic(
         .configUnused, .warning, at: owners.span,
-        "'\(owners.prefix)' covers no key, so its owners protect nothing yet",
+        "'\(owners.prefix)' covers no key"
+          + (owners.isOpen ? "" : ", so its owners protect nothing yet"),
         hint: owners.prefix.text.contains("*")
           ? "'*' stands for exactly one whole segment"
           : "write the start of a key in full, including the source's prefix")
