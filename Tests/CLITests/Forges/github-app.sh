@@ -89,6 +89,17 @@ for status in 401 403; do
 done
 logs github '401 GET /acme/config.git/info/refs not replicated'
 
+# A team is asked for its review only with the permission to read members, and a user in any case.
+stop run
+echo 'owners: {/: ["@acme/platform", "@ada"]}' >>configsync.yaml && echo 'onCall: [ola@example.com]' >>configsync.yaml && push_size 7
+propose() { (cd "$work" && unset CONFIGSYNC_ENDPOINTS && as_app app.pem set prod/size "$1" --pull-request github); }
+install_app "$all" 3600
+says 0 "can't request the review" propose 8
+same "$(count '^201 POST .*/requested_reviewers')" 1
+install_app "$all, \"members\": \"read\"" 3600
+says 0 https://github.example/pull/1 propose 9
+same "$(count '^201 POST .*/requested_reviewers')" 3
+
 says 1 '' grep 'lacks\|expired' "$work/github.log"
 says 1 '' grep -r 'ghs_canary\|eyJ[A-Za-z0-9_-]*\.eyJ' "$work"/{*.log,home,data}
 

@@ -94,7 +94,11 @@ def call(method: str, path: str, token: str, body: bytes) -> object:
             return []
         case "POST", ["pulls"]:
             require(token, "pull_requests", "write")
-            return {"html_url": "https://github.example/pull/1"}
+            return {"html_url": "https://github.example/pull/1", "number": 1}
+        case "POST", ["pulls", _, "requested_reviewers"]:
+            if "team_reviewers" in json.loads(body) and "members" not in tokens[token][0]:
+                raise RefusalError(422, "Could not resolve to a node")
+            return {}
         case "POST", ["revoke"]:
             tokens.clear()
             return {}

@@ -4,21 +4,23 @@
 #
 #   start_reconciler, open_request USER BRANCH BASE, review NUMBER USER approve|changes|comment, dismiss NUMBER USER,
 #   update_branch NUMBER, retarget NUMBER BASE, merge_request NUMBER USER METHOD, status_of REVISION, requested NUMBER,
+#   rebase_branch NUMBER, request_again NUMBER USER, discuss NUMBER COUNT, delete_branch NUMBER BRANCH, set_access USER read|write,
 #   set_outage 0|1, $provider, $propose (flags), $mark (# or !), and $asked (who is asked for the team)
 #
-# The team acme/platform has ada. The users bob and cy own nothing, and cy is on call.
+# The team acme/platform has ada. The users bob and cy own only /db/, bob also /solo/, and cy is on call.
 value=100
 has_status() { says 0 "$2" status_of "$1" || { sleep 0.3 && false; }; } # REVISION TEXT
 waiting='pending: waiting for a review by @acme/platform: 1 key'
+retargeted='@ada approved before the target branch changed'
 catch_up() { git switch -q main && git pull -q --ff-only origin main; }
 push() { git push -q -f origin "$@" 2>/dev/null; }
 edit() { value=$((value + 1)) && echo "pool: $value" >"$1.yaml" && GIT_AUTHOR_EMAIL=${2:-bob}@example.com GIT_COMMITTER_EMAIL=${2:-bob}@example.com commit; } # FILE [AUTHOR]
 trail() { configsync blame "$1" -o json | jq -r '.[0].change | "\(.pullRequest) \(.approvers) \(.mergerAccount)"'; }   # KEY
 
 # Opens bob's pull request with a new value of an owned key, and sets $branch and $number.
-start_request() {
+start_request() { # [FILE]
   branch=topic-$value
-  git switch -qc "$branch" && edit api && push "$branch"
+  git switch -qc "$branch" && edit "${1:-api}" && push "$branch"
   number=$(open_request bob "$branch" main)
 }
 approved_request() {
@@ -27,28 +29,37 @@ approved_request() {
   eventually has_status "$branch" 'success: valid if merged'
 }
 move_main() { catch_up && edit free && push main && eventually has /free/pool "$value"; }
-
-# Merges a pull request despite its status. Its value must wait, and a revert releases the branch.
-is_not_accepted() {
-  local live
-  live=$(configsync get /api/pool)
-  eventually has_status "$branch" "$waiting"
-  merge_request "$number" bob squash
-  says 1 '' configsync sync
-  has /api/pool "$live"
-  catch_up && git revert --no-edit HEAD >/dev/null && push main
-  configsync wait HEAD --timeout 120s >/dev/null
-  has /api/pool "$live"
+# Opens a pull request into another branch, whose new value of an owned key is not in its diff.
+request_into_hidden() { # BRANCH
+  catch_up && git switch -qc "$1-base" && edit api && push "$1-base"
+  git switch -qc "$1" && edit free && push "$1"
+  branch=$1 number=$(open_request bob "$1" "$1-base")
 }
 
-echo 'pool: 1' | tee api.yaml >free.yaml
+is_not_accepted() { # [REASON]
+  eventually has_status "$branch" "$waiting${1:+; $1}"
+  is_refused
+}
+# Merges a pull request despite its status. Its value must wait, and a revert releases the branch.
+is_refused() { # [KEY]
+  local live key=${1:-/api/pool}
+  live=$(configsync get "$key")
+  merge_request "$number" bob squash
+  says 1 '' configsync sync
+  has "$key" "$live"
+  catch_up && git revert --no-edit HEAD >/dev/null && push main
+  configsync wait HEAD --timeout 120s >/dev/null
+  has "$key" "$live"
+}
+
+echo 'pool: 1' | tee api.yaml db.yaml solo.yaml >free.yaml
 commit && push main
 serve_plain
 start_reconciler
 eventually has /api/pool 1
 
 echo 'an unknown team is refused'
-printf 'owners: {/api/: ["@acme/platfrom"]}\nonCall: [cy@example.com]\n' >>configsync.yaml
+printf 'owners: {/api/: ["@acme/platfrom"], /db/: ["@bob", "@cy"], /solo/: ["@bob"]}\nonCall: [cy@example.com]\n' >>configsync.yaml
 commit && push main
 eventually has_status main "failure: can't resolve the owner @acme/platfrom: no such team, or the token lacks"
 sed -i s/platfrom/platform/ configsync.yaml && commit && push main
@@ -84,7 +95,7 @@ eventually has /api/pool "$wanted"
 echo 'another value needs a new review'
 approved_request
 edit api && push "$branch"
-is_not_accepted
+is_not_accepted '@ada approved before the last edit'
 
 echo 'a dismissal ends an approval'
 approved_request
@@ -99,14 +110,26 @@ is_not_accepted
 echo "neither a faked author nor another person's approval counts"
 catch_up && start_request
 edit api ada && push "$branch" && review "$number" cy approve
-is_not_accepted
+is_not_accepted '@cy approved, but is not an owner'
 
 echo 'an approval against another branch does not count'
-catch_up && git switch -qc hidden && edit api && push hidden
-git switch -qc harmless && edit free && push harmless
-branch=harmless number=$(open_request bob harmless hidden)
+request_into_hidden harmless
 review "$number" ada approve && retarget "$number" main
-is_not_accepted
+is_not_accepted "$retargeted"
+
+echo 'a long discussion does not hide the new target'
+request_into_hidden discussed
+review "$number" ada approve && discuss "$number" 100 && retarget "$number" main
+is_not_accepted "$retargeted"
+
+echo 'nor does an approval count after the provider has changed the target'
+catch_up && git switch -qc lower && edit lower && edit api && push lower
+git switch -qc upper && edit free && push upper
+lower=$(open_request bob lower main) branch=upper number=$(open_request bob upper lower)
+review "$number" ada approve
+git switch -q lower && git checkout -q main -- api.yaml && commit && push lower
+merge_request "$lower" bob squash && delete_branch "$lower" lower
+is_not_accepted "$retargeted"
 
 echo 'a commit from the future hides no value behind it'
 catch_up && start_request
@@ -167,3 +190,52 @@ says 1 '' grep squashed <<<"$(status_of release)"
 merge_request "$number" bob squash
 eventually has /api/pool "$value"
 same "$(trail /api/pool)" "$mark$number [\"@ada\"] @bob"
+
+echo 'a rebase of the branch keeps the approval'
+approved_request
+wanted=$value
+move_main && rebase_branch "$number" && git fetch -q origin
+git merge-base --is-ancestor main "origin/$branch"
+eventually has_status "origin/$branch" 'success: valid if merged'
+merge_request "$number" bob merge
+eventually has /api/pool "$wanted"
+
+echo 'a rebase merge ends at its own commits, even if an update has the author and time of the one before'
+approved_request
+wanted=$value
+GIT_AUTHOR_DATE='1700000000 +0000' move_main
+git switch -q "$branch" && GIT_AUTHOR_DATE='1700000000 +0000' GIT_AUTHOR_EMAIL=bob@example.com git merge -q --no-edit main && push "$branch"
+eventually has_status "$branch" 'success: valid if merged'
+merge_request "$number" bob rebase
+eventually has /api/pool "$wanted"
+
+echo 'a renewed request ends the approval, except at GitHub'
+approved_request
+request_again "$number" ada && review "$number" ada comment
+if [ "$provider" != github ]; then
+  eventually has_status "$branch" "$waiting"
+  review "$number" ada approve
+  eventually has_status "$branch" 'success: valid if merged'
+  request_again "$number" ada
+  is_not_accepted
+else
+  merge_request "$number" bob squash
+  eventually has /api/pool "$value"
+fi
+
+echo 'a status never names the opener as the reviewer'
+catch_up && start_request solo
+eventually has_status "$branch" 'pending: waiting for a review, but only the opener owns 1 key'
+catch_up && start_request db
+eventually has_status "$branch" 'pending: waiting for a review by @cy: 1 key'
+review "$number" cy approve && merge_request "$number" bob squash
+eventually has /db/pool "$value"
+
+echo 'a named user needs write access'
+set_access cy read
+catch_up && start_request db
+eventually has_status "$branch" 'pending: waiting for a review by @cy: 1 key'
+review "$number" cy approve
+eventually has_status "$branch" '1 key; @cy approved, but has no write access'
+is_refused /db/pool
+set_access cy write

@@ -48,6 +48,16 @@ dismiss() {
   call ada POST "$repository/pulls/$1/reviews/$id/dismissals" '{"message": "No"}'
 }
 update_branch() { call bob POST "$repository/pulls/$1/update"; }
+rebase_branch() { call bob POST "$repository/pulls/$1/update?style=rebase"; }
+request_again() { call bob POST "$repository/pulls/$1/requested_reviewers" "{\"reviewers\": [\"$2\"]}"; }
+line_comments() { jq -cn --arg event "$1" --argjson count "$2" '{$event, body: "Read", comments: [range($count) | {path: "free.yaml", new_position: 1, body: "Why?"}]}'; }
+discuss() { call cy POST "$repository/pulls/$1/reviews" "$(line_comments COMMENT "$2")"; }
+delete_branch() { call bob DELETE "$repository/branches/$2"; }
+# Only an administrator of the repository can read another user's permission.
+set_access() {
+  call ada PUT "$repository/collaborators/bot" '{"permission": "admin"}'
+  call ada PUT "$repository/collaborators/$1" "{\"permission\": \"$2\"}"
+}
 retarget() { call bob PATCH "$repository/pulls/$1" "{\"base\": \"$2\"}"; }
 merge_request() { eventually is_current "$1" && gitea_merge "$2" acme/config "$1" "$3"; }
 status_of() {
@@ -59,3 +69,20 @@ set_outage() { if (($1)); then echo revoked >"$work/api-token"; else cat "$work/
 
 # shellcheck source=Tests/CLITests/Forges/review-table.sh
 source "$project/Tests/CLITests/Forges/review-table.sh"
+
+echo 'write access through a team is enough'
+set_access cy read
+team=$(gitea_api ada POST orgs/acme/teams '{"name": "Writers", "includes_all_repositories": true,
+  "units_map": {"repo.code": "write", "repo.pulls": "write", "repo.wiki": "none"}}' | jq -e .id)
+for user in cy bot; do call ada PUT "teams/$team/members/$user"; done
+same "$(gitea_api ada GET "$repository/collaborators/cy/permission" | jq -r .permission)" read
+catch_up && start_request db
+review "$number" cy approve
+eventually has_status "$branch" 'success: valid if merged'
+
+echo 'drafts that fill a page of the timeline hide nothing from the check of the merge'
+request_into_hidden drafted
+review "$number" ada approve
+call bob POST "$repository/pulls/$number/reviews" "$(line_comments PENDING 100)"
+retarget "$number" main
+is_refused

@@ -26,6 +26,11 @@ review() {
 }
 dismiss() { act dismiss "$@"; }
 update_branch() { act update "$@"; }
+rebase_branch() { act rebase "$@"; }
+request_again() { act request_again "$@"; }
+discuss() { act discuss "$@"; }
+delete_branch() { act delete_branch "$1"; }
+set_access() { act access "$@"; }
 retarget() { act retarget "$@"; }
 merge_request() { act merge "$@"; }
 status_of() { act status "$(git rev-parse "$1")"; }

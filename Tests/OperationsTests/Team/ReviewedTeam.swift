@@ -197,7 +197,7 @@ final class ReviewedTeam {
     let facts = try await SourceFacts(
       of: #require(await records.status(of: Self.name)), in: records)
     return try await OpenReviews().status(
-      of: request.head, in: [request],
+      of: request.head, in: [request], into: "main",
       after: check.result(of: request.head, into: tip, given: facts),
       asking: forge, asking)
   }

@@ -37,10 +37,28 @@ GITLAB: dict[str, dict[str, object]] = {
 }
 
 
+def paged(path: str) -> tuple[dict[str, str], object]:
+    """Returns the headers and content of a page with the IDs 0 to 49, in a provider's manner."""
+    page, items = int(path.rpartition("page=")[2]), [{"id": index} for index in range(50)]
+    manners: dict[str, tuple[dict[str, str], list[object]]] = {
+        "null": ({}, [items, None]),
+        "holes": ({}, [[None, *items], []]),
+        "small": ({"X-Total-Count": "50"}, [items[:30], items[30:]]),
+        "hidden": ({"Link": '<x>; rel="next"'} if page < 3 else {}, [items[:1], [], items[1:]]),
+        "repeated": ({}, [items, items]),
+        "search": ({"X-Total-Count": "50"}, [{"data": items[:30]}, {"data": items[30:]}]),
+    }
+    headers, pages = manners[path.partition("/paged/")[2].partition("?")[0]]
+    return headers, pages[page - 1]
+
+
 def answer(path: str, headers: dict[str, str]) -> tuple[int, dict[str, str], str]:
     """Returns the status code, headers and body that a part of the path selects."""
     if (resource := "/".join(path.split("/")[-2:])) in GITLAB:
         return 200, {}, json.dumps(GITLAB[resource])
+    if "/paged/" in path:
+        fields, content = paged(path)
+        return 200, fields, json.dumps(content)
     if "/busy" in path and path not in busy:
         busy.add(path)
         return 503, {"Retry-After": "0"}, "{}"

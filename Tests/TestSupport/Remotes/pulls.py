@@ -37,13 +37,17 @@ class Pull:
     updated: int
     versions: list[Version] = field(default_factory=list)
     reviews: list[Review] = field(default_factory=list)
-    retargeted: list[int] = field(default_factory=list)
+    events: list[tuple[str, int]] = field(default_factory=list)
     requested: list[str] = field(default_factory=list)
+    pipeline: int = 0
+    # The status code with which requests for its reviews fail.
+    error: int = 0
     merged: int | None = None
     merger: str = ""
     method: str = ""
     # The commits that the merge added to the base's first-parent history, oldest first.
     landed: list[str] = field(default_factory=list)
+    stack: dict[str, dict[str, str]] | None = None
 
     @property
     def head(self) -> str:
@@ -130,17 +134,44 @@ class Repository:
         self.tick()
         self.touch(pull)
 
-    def retarget(self, pull: Pull, base: str) -> None:
+    def request_again(self, pull: Pull, by: str) -> None:
+        """Asks a reviewer for another review. Only GitLab removes the approval."""
+        pull.events.append(("review_requested", self.tick()))
+        if self.is_gitlab:
+            pull.reviews = [review for review in pull.reviews if review.by != by]
+        self.touch(pull)
+
+    def discuss(self, pull: Pull, count: str) -> None:
+        """Adds comments and other events that mean nothing for a review."""
+        pull.reviews += [Review("cy", "COMMENTED", pull.head, self.tick())] * int(count)
+        pull.events += [("mentioned", self.time)] * int(count)
+
+    def delete_branch(self, merged: Pull) -> None:
+        """Deletes a merged branch, which retargets the pull requests into it."""
+        self.git("update-ref", "-d", f"refs/heads/{merged.branch}")
+        for pull in self.pulls:
+            if pull.base == merged.branch:
+                self.retarget(pull, merged.base, "automatic_base_change_succeeded")
+
+    def retarget(self, pull: Pull, base: str, event: str = "base_ref_changed") -> None:
         """Changes the target branch."""
         pull.base = base
-        pull.retargeted.append(self.tick())
+        pull.events.append((event, self.tick()))
         self.add_version(pull, pull.head)
 
     def update(self, pull: Pull, tree: str = "") -> None:
-        """Merges the base into the branch. GitHub moves the approvals of the head along."""
+        """Merges the base into the branch."""
+        tree = tree or self.merged_tree(pull.head, pull.base)
+        self.move(pull, self.commit(tree, [pull.head, pull.base], "Update the branch", pull.by))
+
+    def rebase(self, pull: Pull) -> None:
+        """Rebases a branch with one commit on its base."""
+        tree = self.merged_tree(pull.head, pull.base)
+        self.move(pull, self.copy(pull.head, tree, pull.base, pull.by))
+
+    def move(self, pull: Pull, head: str) -> None:
+        """Updates the branch. GitHub moves the approvals of the head along."""
         old = pull.head
-        tree = tree or self.merged_tree(old, pull.base)
-        head = self.commit(tree, [old, pull.base], "Update the branch", pull.by)
         self.git("update-ref", f"refs/heads/{pull.branch}", head)
         for review in pull.reviews:
             if review.head == old and review.state == "APPROVED":

@@ -15,6 +15,7 @@ import json
 import re
 import sys
 import threading
+import time
 from typing import Any
 from urllib.parse import parse_qs, unquote
 
@@ -26,7 +27,10 @@ USERS = ["ada", "bob", "cy", "bot"]
 repository = Repository(sys.argv[3], is_gitlab=GITLAB)
 teams = {"acme/platform": ["ada"]}
 statuses: dict[str, dict[str, str]] = {}
-state = {"requests": 0, "down": 0}
+readers: set[str] = set()
+# `early` counts the requests for pull requests before `resumes`, the end of a rate limit's pause.
+state = {"requests": 0, "down": 0, "activity": 1, "resumes": 0, "early": 0}
+PAUSE_SECONDS = 8
 lock = threading.Lock()
 
 
@@ -50,11 +54,12 @@ def described(pull: Pull, *, is_whole: bool = False) -> dict[str, Any]:
         item |= {"number": pull.number, "user": user(pull.by), "html_url": "https://forge.example"}
         item |= {"base": {"ref": pull.base}, "head": {"ref": pull.branch, "sha": pull.head}}
         # An open pull request has the commit of its test merge there.
-        item |= {"merge_commit_sha": last or pull.head}
+        item |= {"merge_commit_sha": last or pull.head, "stack": pull.stack}
         return item | ({"merged_by": merger} if is_whole else {})
     item |= {"iid": pull.number, "author": user(pull.by), "web_url": "https://forge.example"}
     item |= {"target_branch": pull.base, "source_branch": pull.branch, "sha": pull.head}
-    item |= {"merge_user": merger, "head_pipeline": {"id": pull.number, "sha": pull.head}}
+    pipeline = pull.pipeline or pull.number
+    item |= {"merge_user": merger, "head_pipeline": {"id": pipeline, "sha": pull.head}}
     # A fast-forward has neither field.
     field = {"merge": "merge_commit_sha", "squash": "squash_commit_sha"}.get(pull.method)
     return item | ({field: last} if field else {})
@@ -92,6 +97,11 @@ def part(pull: Pull, name: str) -> object:
     """Returns a resource below a pull request."""
     if name == "commits":
         return commits(pull)
+    if pull.error == http.HTTPStatus.TOO_MANY_REQUESTS:
+        pull.error, state["resumes"] = 0, int(time.time()) + PAUSE_SECONDS
+        raise Refusal(429, "rate limit")
+    if pull.error:
+        raise Refusal(pull.error, "failed")
     if name == "approvals":
         return approvals(pull)
     lists: dict[str, list[dict[str, Any]]] = {
@@ -100,7 +110,7 @@ def part(pull: Pull, name: str) -> object:
             | {"submitted_at": stamp(r.time)}
             for r in pull.reviews
         ],
-        "events": [{"event": "base_ref_changed", "created_at": stamp(t)} for t in pull.retargeted],
+        "events": [{"event": event, "created_at": stamp(at)} for event, at in pull.events],
         "versions": [
             {"head_commit_sha": v.head, "base_commit_sha": v.base, "created_at": stamp(v.time)}
             for v in pull.versions
@@ -109,10 +119,30 @@ def part(pull: Pull, name: str) -> object:
     return [{"id": index, **item} for index, item in enumerate(lists[name])]
 
 
+def activity(reference: str) -> list[dict[str, Any]]:
+    """Returns the pushes to a branch at GitHub, latest first."""
+    if not state["activity"]:
+        raise Refusal(403, "Resource not accessible by personal access token")
+    pulls = [pull for pull in repository.pulls if f"refs/heads/{pull.branch}" == reference]
+    versions = sorted((v for pull in pulls for v in pull.versions), key=lambda v: -v.time)
+    return [{"after": v.head, "timestamp": stamp(v.time)} for v in versions]
+
+
+def access(path: str) -> dict[str, Any] | None:
+    """Returns a user's role, if the path asks for one."""
+    if found := re.fullmatch(ROOT + r"/collaborators/(\w+)/permission", path):
+        return {"permission": "read" if found[1] in readers else "write"}
+    if found := re.fullmatch(ROOT + r"/members/all/(\d+)", path):
+        return {"access_level": 20 if USERS[int(found[1])] in readers else 30}
+    return None
+
+
 def read(path: str, query: dict[str, list[str]]) -> object:
     """Answers a GET."""
     if found := re.fullmatch(r"/(?:orgs/(.+)/teams/(.+)|groups/(.+))/members", path):
         return [user(name) for name in teams[unquote(found[3] or f"{found[1]}/{found[2]}")]]
+    if path == ROOT + "/activity":
+        return activity(query["ref"][0])
     if path.startswith("/users"):
         if GITLAB:
             return [user(name) for name in query["username"] if name in USERS]
@@ -143,7 +173,7 @@ def write(path: str, body: dict[str, Any]) -> object:
         case [_, number, *_]:
             names = [USERS[index] for index in body.get("reviewer_ids", [])]
             names += body.get("reviewers", []) + body.get("team_reviewers", [])
-            repository.pulls[int(number) - 1].requested = names
+            repository.pulls[int(number) - 1].requested += names
     return {}
 
 
@@ -154,17 +184,26 @@ def act(verb: str, *words: str) -> object:
             return repository.open(by, branch, base).number
         case "status", commit:
             found = statuses[commit]
-            return f"{found['state'].replace('failed', 'failure')}: {found['description']}"
+            return f"{found['state'].replace('failed', 'failure')}: {found.get('description')}"
         case "pipeline", commit:
             return statuses[commit].get("pipeline_id", "none")
         case "team", *members:
             teams["acme/platform"] = list(members)
         case ("remove-team",):
             teams.clear()
-        case "down", value:
-            state["down"] = int(value)
-        case ("requests",):
-            return state["requests"]
+        case "down" | "activity", value:
+            state[verb] = int(value)
+        case ("requests" | "early",):
+            return state[verb]
+        case "access", name, level:
+            (readers.add if level == "read" else readers.discard)(name)
+        case "error" | "rerun", number, value:
+            pull = repository.pulls[int(number) - 1]
+            setattr(pull, verb.replace("rerun", "pipeline"), int(value))
+            if verb == "rerun":
+                del statuses[pull.head]
+        case "stack", number:
+            repository.pulls[int(number) - 1].stack = {"base": {"ref": "main"}}
         case "requested", number:
             return " ".join(repository.pulls[int(number) - 1].requested)
         case _, number, *rest:
@@ -183,12 +222,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if path.startswith("/act/"):
             return act(*path.split("/")[2:])
         state["requests"] += 1
+        if path.startswith(ROOT + "/pulls") and time.time() < state["resumes"]:
+            state["early"] += 1
         if state["down"]:
             raise Refusal(503, "unavailable")
         if self.command != "GET":
             return write(path, body)
         query = parse_qs(text)
-        result = read(path, query)
+        result = access(path) or read(path, query)
         if not isinstance(result, list) or "page" not in query:
             return result
         size = int(query["per_page"][0])
@@ -204,6 +245,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         except Refusal as refusal:
             status, content = refusal.args[0], {"message": refusal.args[1]}
         self.send_response(status)
+        if status == http.HTTPStatus.TOO_MANY_REQUESTS:
+            self.send_header("Retry-After", str(PAUSE_SECONDS))
         self.end_headers()
         self.wfile.write(json.dumps(content).encode())
 

@@ -31,7 +31,7 @@ struct MergedRange {
     }
     var count: Int = 1
     // A merge commit and a squash are copies of no proposed commit.
-    while facts.isCopy(ofOneOf: proposed), count < proposed.count,
+    while facts.isCopy(ofOneOf: proposed), count < proposed.count(where: { !$0.isMerge }),
       case let earlier = try repository.facts(of: base), earlier.isCopy(ofOneOf: proposed)
     {
       base = earlier.parents[0]
@@ -43,12 +43,12 @@ struct MergedRange {
 }
 
 extension CommitFacts {
-  /// Returns true if a rebase may have made this commit from a proposed one.
+  /// Returns true if a rebase may have made this commit from a proposed one. It drops merge commits.
   func isCopy(ofOneOf proposed: [ProviderMerge.Commit]) -> Bool {
     let seconds: Int64? = secondsSince1970(ofTimestamp: author.time)
     return parents.count == 1
       && proposed.contains {
-        $0.seconds == seconds && $0.email.lowercased() == author.email.lowercased()
+        !$0.isMerge && $0.seconds == seconds && $0.email.lowercased() == author.email.lowercased()
       }
   }
 }

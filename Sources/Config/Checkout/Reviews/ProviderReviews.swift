@@ -14,6 +14,8 @@ package actor ProviderReviews: ReviewSource {
   private let repository: GitRepository
   private let mirror: GitMirror?
   private let connect: Connect
+  /// Makes the repeated checks of users and teams conditional.
+  private let responses: ResponseCache = .init()
   private let tip: @Sendable () async throws -> CommitID
   /// Nil for the default branch, until the provider has named it.
   private var branch: String?
@@ -48,7 +50,7 @@ package actor ProviderReviews: ReviewSource {
   package func membership(of account: Account) async throws -> Membership {
     do {
       let client: ForgeClient = try await connect(account.team == nil ? .reviews : .teams)
-      return .members(try await client.members(of: account))
+      return .members(try await client.caching(in: responses).members(of: account))
     } catch let error as UnknownAccount {
       return .unresolved(error.description)
     } catch let error as OutgoingError where error.lacksPermission {
@@ -87,7 +89,7 @@ package actor ProviderReviews: ReviewSource {
     asking client: ForgeClient
   ) async throws -> MergedPullRequest {
     let listed: ProviderApprovals = try await client.approvals(
-      ofPullRequest: merge.number, by: merge.opener, until: merge.time)
+      ofPullRequest: merge.number, by: merge.opener, from: merge.ownBranch, until: merge.time)
     let history = DirectoryHistory(of: repository)
     var request = try MergedPullRequest(
       merge.reference, base: history.nearest(to: range.base), last: history.nearest(to: range.last),
@@ -97,7 +99,13 @@ package actor ProviderReviews: ReviewSource {
     request.problem = listed.problem
     let change = ReviewedChange(from: range.base, to: range.last, in: repository, mirror: mirror)
     for approval in listed.all {
-      if let confirmed = try await change.confirm(approval) { request.approvals.append(confirmed) }
+      guard case .success(let confirmed) = try await change.confirm(approval) else { continue }
+      if try change.requiresWriteAccess(of: approval.account),
+        try await client.caching(in: responses).isReadOnly(approval.account)
+      {
+        continue
+      }
+      request.approvals.append(confirmed)
     }
     return request
   }

@@ -29,36 +29,60 @@ package struct ReviewedChange: Sendable {
     self.mirror = mirror
   }
 
-  /// Returns nil unless the approval holds.
-  package func confirm(_ approval: ProviderApproval) async throws -> PullRequestApproval? {
-    guard let head: CommitID = try await head(of: approval) else { return nil }
-    if try repository.mergeBase(of: base, and: head) == nil { _ = try await mirror?.deepen() }
+  /// Returns the approval if it holds for this change, or else the reason.
+  package func confirm(_ approval: ProviderApproval) async throws -> Result<
+    PullRequestApproval, ApprovalLapse
+  > {
+    guard try await fetch(approval.head) else { return .failure(.unfetchable) }
     // Against another base, the diff has left out some commits of the head.
     if let seen: CommitID = approval.base {
       guard try repository.holds(seen), try repository.isAncestor(seen, of: base) else {
-        return nil
+        return .failure(.retargeted)
       }
     }
-    // The author sets the dates by which the head was found, so the listed one has to match as well.
-    for commit in Set([head, approval.head]) {
-      guard try repository.mergeBase(of: base, and: commit) != nil,
-        try repository.mergedTree(of: base, and: commit) == repository.facts(of: result).tree
-      else { return nil }
+    guard try isMerged(approval.head) else { return .failure(.edited) }
+    guard let head = try approval.originalHead ?? datedHead(of: approval) else {
+      return .failure(.moved)
+    }
+    if head != approval.head {
+      guard try await fetch(head) else { return .failure(.unfetchable) }
+      guard try isMerged(head) else {
+        return .failure(approval.originalHead == nil ? .moved : .edited)
+      }
     }
     let trailers: [CommitFacts.Trailer] = try repository.commits(
       reachableFrom: head, butNotFrom: base
     )
     .flatMap { try repository.facts(of: $0).trailers }
-    return PullRequestApproval(by: approval.account, endorsing: Set(Approval.all(in: trailers)))
+    return .success(
+      PullRequestApproval(by: approval.account, endorsing: Set(Approval.all(in: trailers))))
   }
 
-  /// Returns the head at the time of an approval; nil if it can't be fetched.
-  private func head(of approval: ProviderApproval) async throws -> CommitID? {
-    if try !repository.holds(approval.head) {
-      guard try await mirror?.fetch(commit: approval.head) == true else { return nil }
+  /// Returns true if an approver needs write access, because `owners` names them or can't be read.
+  package func requiresWriteAccess(of approver: Account) throws -> Bool {
+    readSettings(try repository.tree(of: base))?.accounts.contains(approver) ?? true
+  }
+
+  /// Fetches a head with its history back to `base`. Returns false if the provider no longer has it.
+  private func fetch(_ head: CommitID) async throws -> Bool {
+    if try !repository.holds(head) {
+      guard try await mirror?.fetch(commit: head) == true else { return false }
     }
+    if try repository.mergeBase(of: base, and: head) == nil { _ = try await mirror?.deepen() }
+    return true
+  }
+
+  /// Returns true if merging a head gives exactly the files of this change.
+  private func isMerged(_ head: CommitID) throws -> Bool {
+    try repository.mergeBase(of: base, and: head) != nil
+      && repository.mergedTree(of: base, and: head) == repository.facts(of: result).tree
+  }
+
+  /// Returns the listed head without the commits that are newer than the approval; nil if none is left.
+  ///
+  /// Authors set the dates, so this only adds a head that must match, and never replaces the listed one.
+  private func datedHead(of approval: ProviderApproval) throws -> CommitID? {
     guard let time: Date = approval.mayHaveMovedSince else { return approval.head }
-    // A commit that is newer than the approval can't be the one that was approved.
     let limit: String = timestamp(secondsSince1970: Int64(time.timeIntervalSince1970))
     return try repository.firstParents(from: approval.head, limit: Self.movedLimit).first {
       try !repository.facts(of: $0).isNewer(than: limit)

@@ -1,3 +1,4 @@
+import GitSource
 import Logging
 import Reconciler
 import RecordModel
@@ -18,14 +19,19 @@ struct OwnerMonitor: Sendable {
   func run(_ provider: ReviewProvider?) async {
     guard let provider else { return }
     var checked: (names: Set<Account>, at: ContinuousClock.Instant) = ([], .now)
+    var resumesAt = ContinuousClock.now
     while (try? await Task.sleep(for: Self.spacing)) != nil {
       let names: Set<Account> =
         presence.current.condition.isActive ? provider.cache.facts.liveNames : []
-      if names != checked.names || .now > checked.at + max(Self.period, Self.spacing * names.count)
-      {
+      let due = checked.at + max(Self.period, Self.spacing * names.count)
+      if .now > resumesAt, names != checked.names || .now > due {
         checked = (names, .now)
-        // An outage says nothing about a name. A commit that waits because of it reports it.
-        try? await provider.resolve(names.sorted())
+        do {
+          try await provider.resolve(names.sorted())
+        } catch {
+          // An outage says nothing about a name. A commit that waits because of it reports it.
+          resumesAt = .now + (ForgeClient.pauseOfAllRequests(after: error) ?? .zero)
+        }
       }
       let unknown: [String] = names.isEmpty ? [] : provider.cache.facts.unresolvedNames
       let listed: [String] = unknown.prefix(Self.reportedNames).map { oneLine($0) }

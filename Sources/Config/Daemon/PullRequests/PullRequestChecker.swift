@@ -14,20 +14,6 @@ import Records
 ///
 /// It has its own clone, and never delays the reconciler. Only the active reconciler checks.
 actor PullRequestChecker {
-  private enum Limits {
-    /// Shortest time between two rounds, which protects the provider's rate limit.
-    static let spacing: Duration = .seconds(3)
-    /// Validations in a round. The remaining pull requests follow in the next one.
-    static let validationsPerRound: Int = 20
-    /// Time after which a failed validation or a rejected status is retried.
-    static let retryDelay: Duration = .seconds(60)
-    /// Delays after failed rounds.
-    static let backoff: Backoff = Backoff(
-      initial: spacing, maximum: .seconds(300), jitter: Backoff.narrowJitter)
-    /// Delays between looks for the pipeline of a merge request at GitLab, which may never get one.
-    static let pipelineBackoff: Backoff = .init(initial: spacing, maximum: .seconds(3600))
-  }
-
   /// The facts that a status depends on, besides the pull request's head.
   private struct Base: Equatable {
     var tip: CommitID
@@ -52,6 +38,8 @@ actor PullRequestChecker {
     var rejectedAt: ContinuousClock.Instant?
     /// The next look for a pipeline that the status can join; nil unless one was missing.
     var pipelineRetry: (due: ContinuousClock.Instant, backoff: Backoff)?
+    /// The head pipelines at GitLab, as last read while the status was not a success.
+    var pipelines: (ids: [Int64], readAt: ContinuousClock.Instant)?
   }
 
   nonisolated let source: DaemonFile.Source
@@ -70,6 +58,7 @@ actor PullRequestChecker {
   private var check: MergeCheck?
   /// The results for the heads of the open pull requests.
   private var entries: [CommitID: Entry] = [:]
+  private var failures: CheckFailures = .init()
   private let list: PullRequestList
   /// The time of the last listing or webhook. The next round needs a later listing.
   private var knownAt: ContinuousClock.Instant = .now
@@ -134,11 +123,11 @@ actor PullRequestChecker {
           isIdle = try await round(of: name, in: client)
         } else {
           // The active reconciler may replace these statuses.
-          entries = [:]
+          (entries, failures) = ([:], .init())
         }
         if backoff.failures > 0 { logger.notice("pull request validation recovered") }
         backoff.reset()
-        health.note(pullRequestRound: .delivered)
+        health.note(pullRequestRound: failures.outcome)
       } catch {
         let reported: String? = health.failure?.reason
         health.note(pullRequestRound: RequestSender.Outcome(failingWith: error))
@@ -147,12 +136,15 @@ actor PullRequestChecker {
             "can't validate pull requests; retrying. To disable this, use --status-pull-requests none",
             metadata: ["error": "\(error)"])
         }
+        await list.pause(for: ForgeClient.pauseOfAllRequests(after: error) ?? .zero)
         pause = max(backoff.next(), await list.remainingPause)
       }
       check?.clone.repository.closeFiles()
       do { try await Task.sleep(for: pause) } catch { return }
-      guard isIdle, source.interval > pause else { continue }
-      let rings = await doorbell.wait(atMost: source.interval - pause, on: ContinuousClock())
+      let rest = min(
+        source.interval - pause, failures.nextRetry.map { $0 - .now } ?? source.interval)
+      guard isIdle, rest > .zero else { continue }
+      let rings = await doorbell.wait(atMost: rest, on: ContinuousClock())
       if !rings.isEmpty { knownAt = .now }
     }
   }
@@ -170,12 +162,12 @@ actor PullRequestChecker {
     knownAt = listing.startedAt
     let open: [OpenPullRequest] = listing.requests
     guard !open.isEmpty else {
-      entries = [:]
+      (entries, failures) = ([:], .init())
       return true
     }
     var check: MergeCheck = try openCheck()
     let branch: String = try await check.clone.branch(named: source.branch)
-    let requests: [OpenPullRequest] = open.filter { $0.base == branch }
+    let requests: [OpenPullRequest] = open.filter { $0.base == branch || $0.stackBase == branch }
     // The store is read first, so that the fetch includes its commit.
     var facts: SourceFacts?
     if let status: SourceStatus = try await records.status(of: name) {
@@ -193,6 +185,7 @@ actor PullRequestChecker {
       includingForks: destination.pullRequests == .all && address.kind != .gitlab)
     let current: Set<CommitID> = Set(heads.map(\.commit))
     entries = entries.filter { current.contains($0.key) }
+    failures.keep(current)
     await reviews.keep(requests, heads: current)
     var budget: Int = Limits.validationsPerRound
     // Heads without a status come first, so that a busy branch can't starve them.
@@ -209,16 +202,67 @@ actor PullRequestChecker {
           try await client.readableReports(user: nil, consistency: .linearizable).consumers ?? []
         }
       }
-      guard let result: MergeCheck.Result = entries[head.commit]?.result else { continue }
-      let status: CommitStatus = try await reviews.status(
-        of: head.commit, in: head.requests, after: result, asking: forge, provider)
-      if entries[head.commit]?.status != status {
-        entries[head.commit]?.status = status
-        entries[head.commit]?.pipelineRetry = nil
+      guard failures.isDue(head.commit, at: .now) else { continue }
+      do {
+        try await update(head, into: branch, at: forge, provider, with: check)
+        failures.noteSuccess(of: head.commit)
+      } catch {
+        try await note(error, of: head.commit)
       }
-      try await deliver(head.commit, of: head.own.map(\.number), to: forge, with: check)
     }
     return true
+  }
+
+  /// Gives a validated head the status that its reviews allow.
+  private func update(
+    _ head: ProposedHead, into branch: String, at forge: ForgeClient, _ provider: ReviewProvider,
+    with check: MergeCheck
+  ) async throws {
+    guard let result = entries[head.commit]?.result else { return }
+    var status = result.status
+    var failure: (any Error)?
+    do {
+      status = try await reviews.status(
+        of: head.commit, in: head.requests, into: branch, after: result, asking: forge, provider)
+    } catch let error where !Task.isCancelled && ForgeClient.pauseOfAllRequests(after: error) == nil
+    {
+      // An earlier success must not outlast reviews that are unknown.
+      var wait = MissingReview(for: result.review?.needs ?? [], opener: head.requests.first?.opener)
+      wait.remarks = ["reading the approvals failed; see the reconciler's log"]
+      (status, failure) = (result.pending(for: wait), error)
+    }
+    if entries[head.commit]?.status != status {
+      entries[head.commit]?.status = status
+      entries[head.commit]?.pipelineRetry = nil
+    }
+    let numbers = head.own.map(\.number)
+    try await readPipelines(of: head.commit, in: numbers, from: forge)
+    try await deliver(head.commit, of: numbers, to: forge, with: check)
+    if let failure { throw failure }
+  }
+
+  /// Records the error of one head. It ends the round only if the provider has asked for a pause.
+  private func note(_ error: any Error, of head: CommitID) async throws {
+    let pause = await list.remainingPause
+    guard !Task.isCancelled, pause == .zero, ForgeClient.pauseOfAllRequests(after: error) == nil
+    else { throw error }
+    guard failures.note(error, of: head, at: .now) else { return }
+    logger.warning(
+      "can't check a pull request; retrying", metadata: ["commit": "\(head)", "error": "\(error)"])
+  }
+
+  /// Notices a new pipeline at GitLab, which lacks the status that holds its merge request.
+  private func readPipelines(of head: CommitID, in numbers: [Int], from forge: ForgeClient)
+    async throws
+  {
+    guard address.kind == .gitlab, let entry = entries[head], entry.status.state != .success,
+      entry.pipelines.map({ .now > $0.readAt + Limits.pipelineSpacing * entries.count }) ?? true
+    else { return }
+    let ids = try await forge.headPipelines(ofMergeRequests: numbers)
+    entries[head]?.pipelines = (ids, .now)
+    guard ids != entry.pipelines?.ids else { return }
+    entries[head]?.delivered = nil
+    entries[head]?.pipelineRetry = nil
   }
 
   private func provider(in clone: BranchClone, of branch: String, at tip: CommitID)
@@ -296,7 +340,8 @@ actor PullRequestChecker {
       base: base, result: result, status: previous?.status ?? result.status, validatedAt: .now,
       mayRecover: state == .error || dependsOnConsumers
         || state == .failure && (dependsOnKeys || result.dependsOnProvider),
-      delivered: previous?.delivered, pipelineRetry: previous?.pipelineRetry)
+      delivered: previous?.delivered, pipelineRetry: previous?.pipelineRetry,
+      pipelines: previous?.pipelines)
   }
 
   /// Sends a status unless the provider has it.
@@ -314,7 +359,10 @@ actor PullRequestChecker {
       entries[head]?.delivered = entry.status
       return
     }
-    guard let outcome = try await forge.set(entry.status, of: head, inPullRequests: numbers) else {
+    guard
+      let outcome = try await forge.set(
+        entry.status, of: head, inPullRequests: numbers, replacing: entry.delivered)
+    else {
       if entry.pipelineRetry == nil {
         logger.info(
           "a merge request gets its status once it has a pipeline", metadata: ["commit": "\(head)"])

@@ -48,7 +48,7 @@ public struct StatusAddress: Hashable, Sendable {
   /// The forges to which commit statuses can be sent.
   public static let kinds: [ForgeKind] = [.github, .gitlab, .gitea]
   /// Longest description, in UTF-16 code units. GitHub's limit is the lowest of the three forges.
-  static let descriptionLength = 140
+  package static let descriptionLength = 140
 
   public let kind: ForgeKind
   /// The API's URL, without a slash at its end.

@@ -16,22 +16,18 @@ package struct OpenPullRequest: Hashable, Sendable {
   package var opener: Account?
   /// The time of its last change, such as a push or a review.
   package var updatedAt: Date?
+  /// The target branch of its stack at GitHub, whose required checks apply to it; nil outside a stack.
+  package var stackBase: String?
+  /// See `ProviderPullRequest.ownBranch`.
+  package var ownBranch: String?
 }
 
 extension ForgeClient {
   /// Returns the open pull requests, newest first.
   package func openPullRequests() async throws -> [OpenPullRequest] {
-    var pages: [Int: Page<ProviderPullRequest>] = [:]
-    return try await openPullRequests(updating: &pages)
-  }
-
-  func openPullRequests(updating pages: inout [Int: Page<ProviderPullRequest>]) async throws
-    -> [OpenPullRequest]
-  {
     let isGitLab: Bool = address.kind == .gitlab
     let listed: [ProviderPullRequest] = try await items(
-      in: isGitLab ? "merge_requests?state=opened" : "pulls?state=open", identifiedBy: \.id,
-      known: pages, remember: { pages[$0] = $1 })
+      in: isGitLab ? "merge_requests?state=opened" : "pulls?state=open", identifiedBy: \.id)
     return listed.compactMap { item -> OpenPullRequest? in
       guard let number = item.iid ?? item.number, let base = item.target,
         let head = CommitID(item.sha ?? item.head?.sha ?? "")
@@ -40,7 +36,8 @@ extension ForgeClient {
         number: number, base: base, head: head,
         reference: "refs/\(isGitLab ? "merge-requests" : "pull")/\(number)/head",
         branch: item.sourceBranch ?? item.head?.ref, url: item.gitLabPage ?? item.page,
-        title: item.title, opener: item.opener, updatedAt: item.updatedAt?.date)
+        title: item.title, opener: item.opener, updatedAt: item.updatedAt?.date,
+        stackBase: item.stack?.base?.ref, ownBranch: item.ownBranch)
     }.sorted { $0.number > $1.number }
   }
 }

@@ -19,6 +19,8 @@ package struct ProviderMerge: Sendable {
   package let opener: Account?
   package let merger: Account?
   package let time: Date
+  /// See `ProviderPullRequest.ownBranch`.
+  package let ownBranch: String?
 }
 
 /// The way from a commit of a branch to its pull request.
@@ -84,7 +86,8 @@ extension ForgeClient {
         ProviderMerge(
           number: number, reference: (address.kind == .gitlab ? "!" : "#") + String(number),
           last: (item.mergeCommit ?? item.squashCommit).flatMap { CommitID($0) },
-          opener: item.opener, merger: (item.gitLabMerger ?? item.merger)?.account, time: time))
+          opener: item.opener, merger: (item.gitLabMerger ?? item.merger)?.account, time: time,
+          ownBranch: item.ownBranch))
     }
     return merges.sorted { ($0.time, $0.number) < ($1.time, $1.number) }
   }

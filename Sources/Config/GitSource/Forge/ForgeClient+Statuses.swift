@@ -37,9 +37,14 @@ extension ForgeClient {
 
   /// Sets the status of a commit that is proposed for a merge, without retrying.
   ///
-  /// - Parameter numbers: the open pull requests with this head; none for a merge queue's commit.
+  /// - Parameters:
+  ///   - numbers: the open pull requests with this head; none for a merge queue's commit.
+  ///   - previous: the status that the provider is known to have.
   /// - Returns: nil if one of GitLab's merge requests has no pipeline for this head yet.
-  package func set(_ status: CommitStatus, of head: CommitID, inPullRequests numbers: [Int])
+  package func set(
+    _ status: CommitStatus, of head: CommitID, inPullRequests numbers: [Int],
+    replacing previous: CommitStatus? = nil
+  )
     async throws -> RequestSender.Outcome?
   {
     guard address.kind == .gitlab else {
@@ -50,6 +55,15 @@ extension ForgeClient {
       guard let pipeline = try await headPipeline(of: number, testing: head) else {
         isComplete = false
         continue
+      }
+      if status.state == .pending, previous?.state == .pending {
+        // GitLab can't update a pending status. A canceled one holds the merge request until it is replaced.
+        let fields = [
+          "state": "canceled", "name": status.context, "pipeline_id": String(pipeline.id),
+        ]
+        let canceled = try await sender.send(
+          address.request("statuses/\(pipeline.commit.text)", fields, token: token), to: address)
+        guard case .delivered = canceled else { return canceled }
       }
       let request: OutgoingRequest = address.request(
         status, of: pipeline.commit, inPipeline: pipeline.id, token: token)
@@ -74,6 +88,16 @@ extension ForgeClient {
     }
     guard !numbers.isEmpty else { return nil }
     return try await set(address.lasting(status), of: commit, inPullRequests: numbers) ?? .delivered
+  }
+
+  /// Returns the IDs of the head pipelines of some merge requests. A new one lacks the earlier statuses.
+  package func headPipelines(ofMergeRequests numbers: [Int]) async throws -> [Int64] {
+    var pipelines: [Int64] = []
+    for number in numbers {
+      let request: MergeRequest = try await call("GET", "merge_requests/\(number)")
+      if let pipeline = request.pipeline { pipelines.append(pipeline.id) }
+    }
+    return pipelines
   }
 
   /// Returns the head pipeline of a merge request, unless it tests another commit than `head`.

@@ -5,16 +5,24 @@ import OutboundHTTP
 /// A client of the pull requests of one repository at GitHub, GitLab or Gitea.
 public struct ForgeClient: Sendable {
   /// The number of pages of a list that are read. With a longer list, the call fails.
-  private static let pageLimit: Int = 100
+  static let pageLimit: Int = 100
   /// The items that a page is asked to have. Gitea allows no more by default.
-  private static let pageSize: Int = 50
+  static let pageSize: Int = 50
 
   package let address: StatusAddress
   let token: String
   let sender: RequestSender
+  private var cache: ResponseCache?
 
   public init(_ address: StatusAddress, token: String, by sender: RequestSender) {
     (self.address, self.token, self.sender) = (address, token, sender)
+  }
+
+  /// Returns a client whose reads are conditional. GitHub doesn't count requests for unchanged data.
+  package func caching(in cache: ResponseCache) -> ForgeClient {
+    var client = self
+    client.cache = cache
+    return client
   }
 
   /// Opens a pull request, and asks some users and teams for a review.
@@ -47,51 +55,55 @@ public struct ForgeClient: Sendable {
     (error as? ForgeRefusal)?.retryAfter
   }
 
-  /// A page of a list, with the tag that makes the next request for it conditional.
-  struct Page<Item: Decodable & Sendable>: Sendable {
-    var items: [Item]
-    var hasNext: Bool
-    var tag: String?
+  /// Returns that pause, unless the error may only mean that the token can't make this one request.
+  package static func pauseOfAllRequests(after error: any Error) -> Duration? {
+    (error as? ForgeRefusal)?.isDenial == true ? nil : pause(after: error)
   }
 
   /// Returns the wanted items from all pages of a list.
-  ///
-  /// - Parameters:
-  ///   - known: pages of an earlier call, by number. GitHub doesn't count requests for unchanged ones.
-  ///   - remember: receives each page and its number.
-  func items<Item, ID: Hashable>(
-    in list: String, identifiedBy id: (Item) -> ID,
-    where isWanted: (Item) -> Bool = { _ in true }, known: [Int: Page<Item>] = [:],
-    remember: (Int, Page<Item>) -> Void = { _, _ in }
+  func items<Item: Decodable & Sendable, ID: Hashable>(
+    in list: String, identifiedBy id: (Item) -> ID, where isWanted: (Item) -> Bool = { _ in true }
   ) async throws -> [Item] {
-    let size: Int = ForgeClient.pageSize
-    let query: String =
-      (list.contains("?") ? "&" : "?") + (address.kind == .gitea ? "limit" : "per_page")
-    var seen: Set<ID> = []
+    var seen = Set<ID>()
     var wanted: [Item] = []
     for number in 1...ForgeClient.pageLimit {
-      let page: Page<Item> = try await page(
-        at: "\(list)\(query)=\(size)&page=\(number)", known: known[number])
-      remember(number, page)
-      let new: [Item] = page.items.filter { seen.insert(id($0)).inserted }
+      let page: ProviderPage<Item> = try await page(number, of: list)
+      let new = page.items.filter { seen.insert(id($0)).inserted }
       wanted += new.filter(isWanted)
-      // A server may have a smaller page size. Gitea repeats all comments on every page.
-      if page.items.count < size && !page.hasNext || new.isEmpty { return wanted }
+      // A page may be short: a server can have a smaller limit, or hide items after it cuts the page.
+      let mayContinue = page.items.count >= ForgeClient.pageSize || seen.count < page.total ?? 0
+      // Gitea repeats all comments on every page.
+      guard page.hasNext || mayContinue && !new.isEmpty else { return wanted }
     }
     throw OutgoingError("the list '\(list)' has more than \(ForgeClient.pageLimit) pages")
   }
 
-  private func page<Item>(at path: String, known: Page<Item>?) async throws -> Page<Item> {
-    var request: OutgoingRequest = address.request(path, nil, token: token)
-    if let tag: String = known?.tag {
-      request.headers.append(.init(name: "If-None-Match", value: tag))
+  func page<Item>(_ number: Int, of list: String) async throws -> ProviderPage<Item> {
+    let size = (list.contains("?") ? "&" : "?") + (address.kind == .gitea ? "limit" : "per_page")
+    return try await read("\(list)\(size)=\(ForgeClient.pageSize)&page=\(number)") { response in
+      var page: ProviderPage<Item> = try decode(response)
+      page.hasNext = response.header("Link")?.contains("rel=\"next\"") == true
+      page.total = response.header("X-Total-Count").flatMap { Int($0) }
+      return page
     }
-    let response: OutboundResponse = try await exchange("GET", request)
-    if response.status == 304, let known { return known }
-    return Page(
-      items: try decode(response),
-      hasNext: response.header("Link")?.contains("rel=\"next\"") == true,
-      tag: response.header("ETag"))
+  }
+
+  func read<Answer: Decodable & Sendable>(_ path: String) async throws -> Answer {
+    try await read(path) { try decode($0) }
+  }
+
+  /// Sends a GET request, which is conditional if the cache has an earlier response.
+  func read<Answer: Sendable>(_ path: String, parse: (OutboundResponse) throws -> Answer)
+    async throws -> Answer
+  {
+    var request = address.request(path, nil, token: token)
+    let known = await cache?.response(for: request.url, as: Answer.self)
+    if let known { request.headers.append(.init(name: "If-None-Match", value: known.tag)) }
+    let response = try await exchange("GET", request)
+    if response.status == 304, let known { return known.value }
+    let answer = try parse(response)
+    if let tag = response.header("ETag") { await cache?.store(answer, tag: tag, for: request.url) }
+    return answer
   }
 
   func call<Answer: Decodable>(

@@ -42,6 +42,9 @@ struct ForgeRefusal: Error, CustomStringConvertible {
     description = "HTTP \(status): \(cause)" + (message.isEmpty ? "" : " (\(message))")
   }
 
+  /// True if the API lacks the resource, or doesn't show it to this token.
+  var isUndisclosed: Bool { isDenial && !isHTML && [403, 404].contains(status) }
+
   /// Returns the beginning of a string from a response; nothing if it repeats the request's token.
   static func quote(_ text: String, for request: OutgoingRequest) -> String {
     let hasToken: Bool = request.headers.contains { header in

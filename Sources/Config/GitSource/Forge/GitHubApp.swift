@@ -20,12 +20,19 @@ public struct GitHubApp: Hashable, Sendable {
       switch self {
       case .fetching: ["contents": "read"]
       case .statuses: ["statuses": "write"]
-      case .statusesOfPullRequests: ["statuses": "write", "pull_requests": "read"]
-      case .reviews: ["pull_requests": "read"]
+      case .statusesOfPullRequests:
+        ["statuses": "write", "contents": "read", "pull_requests": "read"]
+      case .reviews: ["contents": "read", "pull_requests": "read"]
       case .teams: ["members": "read"]
       case .pushing: ["contents": "write"]
       case .openingPullRequests: ["contents": "read", "pull_requests": "write"]
       }
+    }
+
+    /// The permissions that the token also gets if the installation has them. Only with this one can
+    /// it ask a team for a review (github/docs#35057).
+    var optionalPermissions: [String: String] {
+      self == .openingPullRequests ? Purpose.teams.permissions : [:]
     }
   }
 
@@ -115,9 +122,19 @@ public struct GitHubApp: Hashable, Sendable {
         url: "\(repository.api)/app/installations/\(installation.id)/access_tokens", nil, token: jwt
       )
       let name: [String] = repository.repository.split(separator: "/").suffix(1).map(String.init)
-      request.body = Array(
-        try JSONEncoder().encode(Scope(repositories: name, permissions: purpose.permissions)))
-      return try InstallationToken(from: await client.exchange("POST", request), now: now)
+      func issue(with permissions: [String: String]) async throws -> InstallationToken {
+        request.body = Array(
+          try JSONEncoder().encode(Scope(repositories: name, permissions: permissions)))
+        return try InstallationToken(from: await client.exchange("POST", request), now: now)
+      }
+      do {
+        return try await issue(
+          with: purpose.permissions.merging(purpose.optionalPermissions) { $1 })
+      } catch let refusal as ForgeRefusal
+        where refusal.status == 422 && !purpose.optionalPermissions.isEmpty
+      {
+        return try await issue(with: purpose.permissions)
+      }
     } catch let refusal as ForgeRefusal {
       throw OutgoingError(
         "can't get a token for the GitHub App: \(cause(of: refusal, for: repository.repository))",

@@ -23,15 +23,37 @@ struct ProviderTime: Decodable, Comparable, Hashable, Sendable {
   static func < (left: ProviderTime, right: ProviderTime) -> Bool { left.date < right.date }
 }
 
+/// A page of a list.
+struct ProviderPage<Item: Decodable & Sendable>: Decodable, Sendable {
+  private struct Search: Decodable { let data: [Item] }
+
+  let items: [Item]
+  var hasNext: Bool = false
+  /// The length of the whole list, which Gitea reports for some lists instead of the next page.
+  var total: Int?
+
+  /// Gitea wraps the results of a search, and writes null for an empty page or an item that it can't load.
+  init(from decoder: any Decoder) throws {
+    items =
+      try (try? Search(from: decoder))?.data
+      ?? decoder.singleValueContainer().decode([Item?]?.self)?.compactMap(\.self) ?? []
+  }
+}
+
 /// A pull request in an answer. GitHub and Gitea share their names, which GitLab's follow here.
 struct ProviderPullRequest: Decodable, Sendable {
   struct End: Decodable {
+    struct Repository: Decodable { var id: Int64? }
+
     var ref: String?
     var sha: String?
+    var repo: Repository?
   }
 
+  struct Stack: Decodable { var base: End? }
+
   enum CodingKeys: String, CodingKey {
-    case id, title, number, base, head, user, iid, sha, author
+    case id, title, number, base, head, user, iid, sha, author, stack
     case updatedAt = "updated_at"
     case mergedAt = "merged_at"
     case mergeCommit = "merge_commit_sha"
@@ -56,6 +78,7 @@ struct ProviderPullRequest: Decodable, Sendable {
   var page: String?
   var user: ProviderUser?
   var merger: ProviderUser?
+  var stack: Stack?
 
   var iid: Int?
   var targetBranch: String?
@@ -68,4 +91,6 @@ struct ProviderPullRequest: Decodable, Sendable {
 
   var opener: Account? { (author ?? user)?.account }
   var target: String? { targetBranch ?? base?.ref }
+  /// The branch that it merges; nil for a fork's, and at GitLab.
+  var ownBranch: String? { head?.repo?.id == base?.repo?.id ? head?.ref : nil }
 }

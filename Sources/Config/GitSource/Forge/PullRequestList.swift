@@ -6,7 +6,7 @@ package actor PullRequestList {
     package let startedAt: ContinuousClock.Instant
   }
 
-  private var pages: [Int: ForgeClient.Page<ProviderPullRequest>] = [:]
+  private let responses: ResponseCache = .init()
   private var latest:
     (startedAt: ContinuousClock.Instant, task: Task<[OpenPullRequest], any Error>)?
   private var resumesAt: ContinuousClock.Instant = .now
@@ -39,10 +39,8 @@ package actor PullRequestList {
   }
 
   private func read(from client: ForgeClient) async throws -> [OpenPullRequest] {
-    var updated: [Int: ForgeClient.Page<ProviderPullRequest>] = pages
-    defer { pages = updated }
     do {
-      return try await client.openPullRequests(updating: &updated)
+      return try await client.caching(in: responses).openPullRequests()
     } catch {
       latest = nil
       pause(for: ForgeClient.pause(after: error) ?? .zero)
