@@ -55,6 +55,19 @@ import Testing
     #expect(try await staging(in: .change) == "old")
   }
 
+  @Test func aRevertThatALaterCommitCarriesNamesItsOwnRevision() async throws {
+    let deployment = try await Deployment(.oneSource)
+    let harmful = try await deployment.ship(["production/db"], "harmful")
+    try await deployment.ship(["staging/db"], "[")
+    try #require(await deployment.rollBack(RollbackRequest(.undo(.name(harmful.text)))).isLive)
+    let revert = try deployment.remoteTip()
+    try await deployment.ship(["staging/db"], "later")
+    let cluster = deployment.production
+    let resolver = HistoryResolver(records: cluster.records, source: "whole", meaning: .state)
+    let revision = try await resolver.revision(of: .commit(revert.text))
+    #expect(cluster.store.values(at: revision)["/staging/db/a"] == "old")
+  }
+
   @Test(arguments: [nil, Duration.zero])
   func aRollbackPassesRefusedCommitsWithOrWithoutItsPrediction(patience: Duration?)
     async throws

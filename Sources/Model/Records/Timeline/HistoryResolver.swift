@@ -124,11 +124,8 @@ package struct HistoryResolver {
     guard let wentFirst = found.first(where: { $0.record.files?.isAhead == true }) else {
       return complete?.revision
     }
-    guard aspect == .state else { return wentFirst.revision }
-    if let complete { return complete.revision }
-    return try await records.entry(
-      carrying: prefix, of: wentFirst.source, after: wentFirst.revision)?
-      .revision ?? wentFirst.revision
+    // A later commit's revision may carry it, but has that commit's values too.
+    return aspect == .state ? (complete ?? wentFirst).revision : wentFirst.revision
   }
 }
 
