@@ -96,6 +96,8 @@ import Testing
       try await CopyVerdict.all(on: writers, in: $0, clone: clone)
     }
     #expect(Self.kind(of: CopyVerdict.worst(of: answers, on: writers).verdict) == expected.verdict)
+    // Another cluster's instances may have rejected it.
+    #expect(CopyVerdict.worst(of: answers, on: writers, isComplete: false).verdict != .live)
 
     let resolver = HistoryResolver(records: records, source: "whole", meaning: .state)
     #expect(try await (resolver.revision(ofCommit: commit.text) != nil) == expected.hasRevision)

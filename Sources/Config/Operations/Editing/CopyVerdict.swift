@@ -10,6 +10,8 @@ package struct CopyVerdict: Sendable {
   package let verdict: SourceVerdict
   /// The verdict for people; nil if it is `live`.
   package let explanation: String?
+  /// True if the source has no filter, so that it may publish the keys without serving the environment.
+  fileprivate var isOfWholeSource: Bool = false
 
   private init(_ verdict: SourceVerdict, subject: String, advice: String = "") {
     self.verdict = verdict
@@ -52,26 +54,26 @@ package struct CopyVerdict: Sendable {
           if case .unknown = verdict { "" } else {
             ". 'configsync show \(commit.short)\(context)' has the details"
           }
-        found.append(
-          (
-            keys,
-            CopyVerdict(
-              verdict,
-              subject: "in source \(oneLine(status.name)), \(subject(commit, writing: keys))",
-              advice: advice)
-          ))
+        var answer = CopyVerdict(
+          verdict, subject: "in source \(oneLine(status.name)), \(subject(commit, writing: keys))",
+          advice: advice)
+        answer.isOfWholeSource = status.scope.only.isAll
+        found.append((keys, answer))
       }
     }
     return found
   }
 
   /// Returns the worst of some verdicts. A key that has none is unknown.
+  ///
+  /// - Parameter isComplete: false if a cluster has not answered. Its instances may be those that read the keys.
   package static func worst(
-    of answers: [(keys: [ConfigPath], verdict: CopyVerdict)], on writers: [ValueWriter]
+    of answers: [(keys: [ConfigPath], verdict: CopyVerdict)], on writers: [ValueWriter],
+    isComplete: Bool = true
   )
     -> CopyVerdict
   {
-    let answered = Set(answers.flatMap(\.keys))
+    let answered = Set(answers.filter { isComplete || !$0.verdict.isOfWholeSource }.flatMap(\.keys))
     let missing = writers.compactMap { writer -> CopyVerdict? in
       let keys = writer.keys.filter { !answered.contains($0) }
       guard !keys.isEmpty else { return nil }
@@ -81,7 +83,9 @@ package struct CopyVerdict: Sendable {
       }
       return CopyVerdict(
         .unknown("whether \(commit.short) was rejected"),
-        subject: "no cluster that responds publishes \(names), so it is unknown")
+        subject: (answers.contains { $0.keys.contains(keys[0]) }
+          ? "a cluster that doesn't respond may publish" : "no cluster that responds publishes")
+          + " \(names), so it is unknown")
     }
     let all = answers.map(\.verdict) + missing
     return all.max { $0.verdict.severity < $1.verdict.severity } ?? CopyVerdict(.live, subject: "")
@@ -109,9 +113,12 @@ extension Delivery {
         try await CopyVerdict.all(on: writers, in: $0, clone: repository)
       }
     async let others = group.askOthers(ask)
-    // A cluster that can't be read leaves its keys unknown.
-    let own = (try? await group.ask(group.current, ask)) ?? []
-    let worst = await CopyVerdict.worst(of: own + others.answers.flatMap(\.answer), on: writers)
+    let own = try? await group.ask(group.current, ask)
+    let (answers, gaps) = await others
+    let worst = CopyVerdict.worst(
+      of: (own ?? []) + answers.flatMap(\.answer), on: writers,
+      isComplete: own != nil && gaps.isEmpty)
+    if case .unknown = worst.verdict { for gap in gaps { tell("warning: " + gap.warning) } }
     guard let explanation = worst.explanation else { return }
     let refusal = "nothing was written: " + explanation
     switch worst.verdict {
