@@ -66,6 +66,9 @@ git push -q
 says 2 'has never been seen' configsync promote "$behind.." --to production --push
 sync_up
 says 0 '5 → 7' configsync promote "$behind.." --to production --push --dry-run
+sed -i 's/^pool:.*/pool: 8/' staging/api.yaml && echo 'broken: [' >staging/broken.yaml && git add -A && git commit -qm Broken
+git rm -q staging/broken.yaml && git commit -qm Repair && sync_up
+says 0 '5 → 8' configsync promote "$behind.." --to production --push --dry-run
 
 says 0 'add --new' configsync set production/api/pull Always --shared
 says 0 'also the default (base/api.yaml:3)' configsync set production/api/pull Always --shared --new

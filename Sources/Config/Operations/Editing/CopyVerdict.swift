@@ -44,7 +44,8 @@ package struct CopyVerdict: Sendable {
         var verdict = try await records.verdict(
           on: commit, about: keys, in: status.afterRestore(in: origin, now: now),
           isAncestor: status.head.flatMap { try? clone.isAncestor(commit, of: $0.commit) } == true,
-          given: instances, now: now)
+          given: instances, now: now
+        ) { later in writer.keptThrough.flatMap { try? clone.isAncestor(later, of: $0) } == true }
         // `configsync dev` on the user's machine says nothing about the environment that a remote feeds.
         if status.followsCheckout, clone.hasRemote, verdict == .live {
           verdict = .unknown("is live only in 'configsync dev'")

@@ -7,6 +7,8 @@ package struct ValueWriter: Sendable {
   /// Nil for an uncommitted change.
   let commit: CommitID?
   let keys: [ConfigPath]
+  /// The last commit up to which the keys are known to keep those definitions.
+  var keptThrough: CommitID?
 }
 
 extension GitRepository {
@@ -30,12 +32,15 @@ extension GitRepository {
     var later: CommitID?
     try await walk(from: tip) { commit, tree in
       let changed = trail.step(to: tree)
-      if !changed.isEmpty { found.append(ValueWriter(commit: later, keys: changed)) }
+      if !changed.isEmpty {
+        found.append(ValueWriter(commit: later, keys: changed, keptThrough: tip))
+      }
       trail.keys.removeAll(where: changed.contains)
       later = commit
       return !trail.keys.isEmpty
     }
-    return found + (trail.keys.isEmpty ? [] : [ValueWriter(commit: later, keys: trail.keys)])
+    return found
+      + (trail.keys.isEmpty ? [] : [ValueWriter(commit: later, keys: trail.keys, keptThrough: tip)])
   }
 
   /// Visits a commit and those of its first parents that change the source's directory, until `visit` returns false.

@@ -19,12 +19,22 @@ extension RecordReader {
   ///   - status: a result of `afterRestore`.
   ///   - isAncestor: true if Git shows that the live commit contains this one, which may be older than the source's records.
   ///   - now: seconds since 1970.
+  ///   - keepsValues: returns true if Git shows that a later commit still has the values that this one gave the keys.
   package func verdict(
     on commit: CommitID, about keys: [ConfigPath], in status: SourceStatus, isAncestor: Bool,
-    given instances: InstanceReports, now: Int64
+    given instances: InstanceReports, now: Int64, keepsValues: (CommitID) -> Bool = { _ in false }
   ) async throws -> SourceVerdict {
     let evidence = try await evidence(of: commit.text, in: status, searching: .after(0))
     var outcome = SourceOutcome(evidence, under: keys.map(\.text))
+    // The values of a refused commit go live with its repair, and a reference with the later value of its target.
+    let isSkipped = if case .skipped = outcome { true } else { false }
+    if outcome == .refused || isSkipped, evidence.isCarried,
+      let repair = evidence.entry?.writtenCommit,
+      repair != commit, keepsValues(repair)
+    {
+      return try await verdict(
+        on: repair, about: keys, in: status, isAncestor: isAncestor, given: instances, now: now)
+    }
     if outcome == .unseen, isAncestor {
       var cursor = commits(.newer, than: 0, of: status.name, pageSize: 1)
       if let first = try await cursor.next() { outcome = .live(revision: first.revision) }
