@@ -26,13 +26,13 @@ struct SourceVerdictTests {
     Situation(verdicts: "lll"),
     Situation(running: [.rejects(3, after: 2)], verdicts: "llh"),
     Situation(running: [.rejects(3, after: 2), .accepts(3)], verdicts: "llh"),
-    Situation(running: [.rejects(3, after: 1)], verdicts: "lhn"),
+    Situation(running: [.rejects(3, after: 1)], verdicts: "lhh"),
     // An instance that was failing before says nothing against a commit that another one runs.
     Situation(running: [.rejects(3, after: 1), .accepts(3)], verdicts: "lhl"),
     Situation(stopped: [.rejects(2, after: 1)], verdicts: "lhl"),
     Situation(stopped: [.crashes(2)], verdicts: "lhl"),
-    Situation(stopped: [.crashes(2), .crashes(3)], verdicts: "lhn"),
-    Situation(stopped: [.rejects(2, after: 1), .rejects(3, after: nil)], verdicts: "lhn"),
+    Situation(stopped: [.crashes(2), .crashes(3)], verdicts: "lhh"),
+    Situation(stopped: [.rejects(2, after: 1), .rejects(3, after: nil)], verdicts: "lhh"),
     Situation(stopped: [.rejects(2, after: 1), .accepts(3)], verdicts: "lll"),
     Situation(stopped: [.crashes(3)], running: [.accepts(3)], verdicts: "lll"),
   ])
@@ -59,6 +59,17 @@ struct SourceVerdictTests {
       consumers: running, rosters: Roster.all(in: entries.values, consumers: running)
     ) { _ in true }
     #expect(try await letters(given: reports) == situation.verdicts)
+  }
+
+  @Test func aLaterChangeOfAnotherKeyHasNotRun() async throws {
+    let revisions =
+      try [0]
+      + ["/app/pool", "/app/size", "/app/pool"].enumerated().map { index, key in
+        try store.apply(index + 1, changing: ChangedKeys([.init(Array(key.utf8), .changed)]))
+      }
+    let running = [record(of: .rejects(3, after: 1), at: revisions).record]
+    let reports = InstanceReports(consumers: running, rosters: []) { _ in true }
+    #expect(try await letters(given: reports) == "lhn")
   }
 
   @Test func hiddenInstancesLeaveTheVerdictUnknown() async throws {

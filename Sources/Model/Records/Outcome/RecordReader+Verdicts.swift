@@ -52,7 +52,8 @@ extension RecordReader {
       return SourceVerdict(outcome, rejection: rejection)
     }
     let objection = try await objection(
-      to: evidence.entry?.revision ?? revision, of: status.name, among: instances.reading(keys),
+      to: evidence.entry?.revision ?? revision, of: status.name, about: keys,
+      among: instances.reading(keys),
       now: now)
     if let objection { return objection }
     if status.restore?.holdsConsumers == true {
@@ -65,7 +66,8 @@ extension RecordReader {
 
   /// Returns nil if the instances say nothing against a live revision.
   private func objection(
-    to revision: Int64, of source: String, among instances: InstanceReports, now: Int64
+    to revision: Int64, of source: String, about keys: [ConfigPath],
+    among instances: InstanceReports, now: Int64
   )
     async throws -> SourceVerdict?
   {
@@ -84,6 +86,15 @@ extension RecordReader {
       switch try await place(of: revision, in: source, relativeTo: complaint) {
       case .cause where complaint.lastGood != nil || !hasPeer: return .harmful(complaint.text)
       case .afterFailure where !hasPeer:
+        // Another value of a key that may have caused the failure has failed, too.
+        let first = complaint.failed.lowerBound
+        if try await hasChange(
+          of: keys.map { KeySpan(key: Array($0.text.utf8)) }, in: source,
+          after: complaint.lastGood ?? first - 1,
+          through: revision - 1)
+        {
+          return .harmful(complaint.text)
+        }
         found = .notYet("has not run, because instances have been failing since an earlier commit")
       case .cause, .afterFailure, .beforeFailure: continue
       }
@@ -98,24 +109,25 @@ extension RecordReader {
   {
     let first = complaint.failed.lowerBound
     guard revision <= first else { return .afterFailure }
+    let read = [KeySpan(prefix: complaint.prefix.utf8)]
     if let good = complaint.lastGood {
       return try await hasChange(
-        under: complaint.prefix, of: source, after: good, through: revision - 1)
+        of: read, in: source, after: good, through: revision - 1)
         ? .afterFailure : .cause
     }
-    return try await hasChange(under: complaint.prefix, of: source, after: revision, through: first)
+    return try await hasChange(of: read, in: source, after: revision, through: first)
       ? .beforeFailure : .cause
   }
 
   private func hasChange(
-    under prefix: String, of source: String, after start: Int64, through end: Int64
+    of spans: [KeySpan], in source: String, after start: Int64, through end: Int64
   )
     async throws -> Bool
   {
     var cursor = writes(.newer, than: start, of: source)
     for _ in 0..<Self.searchedWrites where start < end {
       guard let entry = try await cursor.next(), entry.revision <= end else { break }
-      if entry.changedKeys.match(KeySpan(prefix: prefix.utf8)) == .yes { return true }
+      if spans.contains(where: { entry.changedKeys.match($0) == .yes }) { return true }
     }
     return false
   }
