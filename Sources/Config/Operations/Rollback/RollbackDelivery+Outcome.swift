@@ -75,7 +75,9 @@ extension RollbackDelivery {
   private func isHeldUp(_ decision: Decision) -> Bool {
     guard let source else { return false }
     // The store has a backup's values then, which say nothing about those of services.
-    if source.restore?.holdsConsumers == true, source.state?.kind == .suspended { return true }
+    if source.restore?.holdsConsumers == true, [.suspended, .stopped].contains(source.state?.kind) {
+      return true
+    }
     return !decision.preview.changesNothing
       && (source.mode == .suspended || source.hasLostReconciler)
   }

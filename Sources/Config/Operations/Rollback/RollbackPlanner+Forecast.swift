@@ -94,7 +94,10 @@ extension RollbackPlanner {
     async throws
   {
     decision.isIsolated = prediction.isIsolated
-    decision.reviewNeeds = decision.isNew ? prediction.reviewNeeds : []
+    decision.reviewNeeds = prediction.reviewNeeds.filter {
+      // A merged commit that the rollback releases has had its own review.
+      decision.isNew && ($0.commit ?? start.commit == start.commit || $0.approval != nil)
+    }
     let isInOrder = prediction.after == LiveFiles(start.commit) && prediction.freeze == nil
     if decision.isNew, decision.hasLiveCommit, isInOrder, let before = start.before {
       try previewReleased(by: &decision, after: before)
