@@ -3,6 +3,16 @@ import Testing
 
 @testable import Compiler
 
+private func promotion(of trees: [SourceTree], origin: String? = nil) throws -> Promotion {
+  let person = CommitFacts.Person(name: "Ada", email: "a@b", secondsSince1970: 0, offsetMinutes: 0)
+  let commit = CommitFacts(
+    commit: try #require(CommitID(String(repeating: "a", count: 40))), parents: [], tree: "",
+    author: person, committer: person, subject: "Tune [allow-prune]")
+  return try Promotion(
+    of: Promotion.Commits(through: commit, after: nil, trees: trees), from: origin, into: "prod",
+    cache: CompileCache())
+}
+
 /// Returns the edit that repeats in `prod` the change between two trees. It may add and delete keys.
 func promoting(
   from old: SourceTree, over between: [SourceTree] = [], to new: SourceTree, in current: SourceTree,
@@ -10,16 +20,10 @@ func promoting(
 )
   throws -> KeyEdit
 {
-  let person = CommitFacts.Person(name: "Ada", email: "a@b", secondsSince1970: 0, offsetMinutes: 0)
-  let commit = CommitFacts(
-    commit: try #require(CommitID(String(repeating: "a", count: 40))), parents: [], tree: "",
-    author: person, committer: person, subject: "Tune [allow-prune]")
   var request = KeyRequest(assignments: [])
   request.allowsNewKeys = isAllowed
   request.allowsDeletion = isAllowed
-  request.promotion = try Promotion(
-    of: Promotion.Commits(through: commit, after: nil, trees: [old] + between + [new]),
-    from: origin, into: "prod", cache: CompileCache())
+  request.promotion = try promotion(of: [old] + between + [new], origin: origin)
   return try KeyEdit(request, in: current, cache: CompileCache())
 }
 
@@ -137,6 +141,16 @@ struct PromotionTests {
     }
     let edit = try? promoting(from: trees[0], over: Array(trees[1...2]), to: trees[3], in: trees[3])
     #expect(edit?.diff.changes.map(\.key.text) == (isPromoted ? ["/prod/api/tag"] : nil))
+  }
+
+  @Test(arguments: [("2", true), ("1", false), ("3", false)])
+  func aKeyThatARangeChangesBackIsNamed(found: String, isNamed: Bool) throws {
+    let trees = ["x: 1\ny: 1", "x: 2\ny: 1", "x: 1\ny: 2"].map {
+      tree(stage: $0, prod: "x: \(found)\ny: 1")
+    }
+    let range = try promotion(of: trees)
+    #expect(range.keys.map(\.text) == ["/stage/api/y"])
+    #expect(range.omissions.map(\.key.text) == (isNamed ? ["/stage/api/x"] : []))
   }
 
   @Test(arguments: [("", true), ("beta: off-for-now", false)])

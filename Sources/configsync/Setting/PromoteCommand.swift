@@ -173,6 +173,7 @@ extension Promotion {
       (.secret, "a secret; use 'configsync secret seal' or 'unset'"),
       (.reference, "changed only through a reference"),
       (.sharedLayer, "changed in a shared layer"),
+      (.changedBack, "changed and changed back; \(destination) has the value in between"),
     ]
     return texts.flatMap { reason, text in
       omissions.filter { $0.reason == reason }.map {

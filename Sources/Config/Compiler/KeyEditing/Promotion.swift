@@ -25,7 +25,9 @@ package struct Promotion: Hashable, Sendable {
 
   /// A key that the commit has changed, but that is never promoted.
   package struct Omission: Hashable, Sendable {
-    package enum Reason: String, Sendable, Encodable { case secret, reference, sharedLayer }
+    package enum Reason: String, Sendable, Encodable {
+      case secret, reference, sharedLayer, changedBack
+    }
 
     package let key: ConfigPath
     package let reason: Reason
@@ -112,6 +114,11 @@ package struct Promotion: Hashable, Sendable {
     firstKey = changes.lazy.compactMap { after.environments.key($0.key, in: destination) }.first
     addIntermediateValues(in: commits.trees.dropFirst().dropLast(), before: after, cache: cache)
     addChangedDefaults(from: before, to: after)
+    omissions += keysChangedBack(
+      in: commits.trees, of: origin ?? named, before: after, cache: cache
+    )
+    .map { Omission(key: $0, reason: .changedBack) }
+    omissions.sort { $0.key < $1.key }
   }
 
   /// Adds a key as a change or as an omission, and returns true if its environment's own files have changed it.
