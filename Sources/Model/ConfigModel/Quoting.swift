@@ -24,6 +24,12 @@ package enum Quoting {
     "'" + text.unicodeScalars.map { $0 == "'" ? "'\\''" : String($0) }.joined() + "'"
   }
 
+  /// Returns a shell's word without quotes, for a command that a message puts in quotes.
+  package static func shellWord(_ text: String) -> String {
+    text.map { $0.isLetter || $0.isNumber || "/._-@:=+,".contains($0) ? "\($0)" : "\\\($0)" }
+      .joined()
+  }
+
   /// Returns a string in double quotes that JSON, YAML and TOML read alike.
   package static func double(_ text: String) -> String {
     let parts = text.unicodeScalars.map { scalar -> String in

@@ -148,15 +148,15 @@ struct PromoteCommand: AsyncParsableCommand {
     let (origin, destination) = (promotion.origin ?? "", promotion.destination)
     if let start {
       return "It has an earlier value of \(origin). To promote all changes since then, run "
-        + "'configsync promote \(start.short)..\(promotion.commit.commit.short) --from \(Quoting.shell(origin)) --to \(Quoting.shell(destination))'"
+        + "'configsync promote \(start.short)..\(promotion.commit.commit.short) --from \(Quoting.shellWord(origin)) --to \(Quoting.shellWord(destination))'"
     }
     let lists = conflicts.rows.filter { !$0.isScalar }.map(\.key.text)
     let steps = [
       conflicts.rows.first { $0.isScalar && $0.after != nil }.map {
-        "To replace a value, run 'configsync set \(Quoting.shell($0.key.text)) --from \(Quoting.shell($0.origin.text))'"
+        "To replace a value, run 'configsync set \(Quoting.shellWord($0.key.text)) --from \(Quoting.shellWord($0.origin.text))'"
       },
       conflicts.rows.first { $0.isScalar && $0.after == nil }.map {
-        "To remove a key, run 'configsync unset \(Quoting.shell($0.key.text)) --delete'"
+        "To remove a key, run 'configsync unset \(Quoting.shellWord($0.key.text)) --delete'"
       },
       lists.isEmpty
         ? nil

@@ -41,6 +41,7 @@ says 0 '+0 ~1 -0' configsync log /production/ -n 1
 
 configsync set staging/api/host other >/dev/null && git commit -qam Move && sync_up
 says 1 'staging after   other' configsync promote HEAD --to production
+says 1 "'configsync set /production/api/host --from /staging/api/host" configsync promote HEAD --to production
 same "$(why '.laterChange.title | values')" '["Move","Move"]'
 
 configsync set staging/api/pool 500 >/dev/null && git commit -qam 'Too many' && git push -q
