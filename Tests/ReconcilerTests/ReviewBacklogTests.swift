@@ -45,6 +45,24 @@ struct ReviewBacklogTests {
     #expect(branch.target.content["/api/db/host"] == "final")
   }
 
+  @Test func aRevertWithdrawsARolloutWhileTheProviderIsAsked() async throws {
+    let branch = try await ReviewedBranch(
+      settings: ReviewedBranch.owners
+        + "rollout: {folders: [/api/], steps: [{percent: 1, bake: 1h}]}")
+    let staged = try branch.push("list: [c]")
+    try branch.merge([staged])
+    try #require(await branch.run().rollout != nil)
+    branch.files["free.yaml"] = "a: 1"
+    let unrelated = try branch.push()
+    branch.provider.state.withLock { $0.delayed = unrelated }
+    #expect(try await branch.runOnce().rollout != nil)
+    branch.revert(staged, to: "list: [a, b]")
+    #expect(try await branch.runOnce().rollout == nil)
+    branch.provider.release.ring(.answers)
+    #expect(try await branch.run().isTipLive)
+    #expect(branch.target.content == ["/api/list": #"["a","b"]"#, "/free/a": "1"])
+  }
+
   @Test func aCommitThatNeedsNoReviewPassesASlowProvider() async throws {
     let branch = try await ReviewedBranch()
     branch.files["free.yaml"] = "a: 1"

@@ -34,8 +34,10 @@ struct Backlog {
       if let error: Diagnostic = revision.exposure { return .refuse(revision, error) }
     }
     let isReady: Bool =
-      reviews.phase != .awaitingVerdict
-      && revisions.first.map { $0.passesAtOnce || rollout.hasPassed } == true
+      revisions.first.map {
+        rollout.hasPassed
+          ? !isRolloutBeingReverted : $0.passesAtOnce && reviews.phase != .awaitingVerdict
+      } == true
     let rollback: Step? = firstRollback
     if !isReady, let rollback { return rollback }
     if rollback == nil, let question = reviews.question { return .ask(question) }
@@ -43,7 +45,7 @@ struct Backlog {
     if baseline.files == nil, let wait: ReviewWait = reviews.wait { return .wait(.review(wait)) }
     if baseline.hasOutage { return .wait(.outage) }
     if let freeze: Freeze = baseline.freeze { return .wait(.frozen(freeze)) }
-    if reviews.phase != .answered, !isReady { return .wait(.review(reviews.wait ?? .answers)) }
+    if !isReady, let step = stepAwaitingAnswers(before: revisions) { return step }
     if baseline.mayEndRestore, holds.all.isEmpty, commits.allSatisfy(\.wasNeverLive) {
       return .endRestore
     }

@@ -13,6 +13,7 @@ extension BacklogReader {
     for (index, id) in zip(waiting.indices, waiting) {
       let (facts, claim) = try await claim(of: id, after: files.commit)
       var commit = WaitingCommit(facts: facts)
+      commit.claimedReverts = claim?.named ?? []
       judge.excuse = baseline.excuse(ofCommitAt: commits.count)
       if let claim, !files.reverts.contains(id), baseline.rejections[id] == nil,
         validator?.store.directoryMismatch == nil,

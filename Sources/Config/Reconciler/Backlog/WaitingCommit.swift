@@ -28,6 +28,8 @@ struct WaitingCommit {
   var isRollback: Bool = false
   /// The commit's change to the live files, if it is a valid rollback that is not live yet.
   var rollback: IsolatedRevert?
+  /// The commits that it says it reverts.
+  var claimedReverts: [CommitID] = []
   /// The errors of a rollback whose author had no right to make it.
   var denial: [Diagnostic]?
   /// Set if a review decides whether the commit is valid.

@@ -48,6 +48,32 @@ struct ReviewSituation {
   var pause: Duration?
 }
 
+extension Backlog {
+  var isRolloutBeingReverted: Bool {
+    isBeingReverted(rollout.record?.commits.flatMap { $0.group ?? [$0.commit] } ?? [])
+  }
+
+  /// Returns the step while a commit waits for the provider; nil if it is the usual one.
+  func stepAwaitingAnswers(before revisions: [PendingRevision]) -> Step? {
+    guard let wait = reviews.wait else { return nil }
+    // If the revert is refused after all, the rollout starts again.
+    if isRolloutBeingReverted { return .rollout(.withdraw) }
+    let valid = revisions.flatMap(\.members).map(\.commit)
+    if let decision = rollout.decision, valid.contains(decision.commit) { return nil }
+    return reviews.phase != .answered || rollout.record == nil && isBeingReverted(valid)
+      ? .wait(.review(wait)) : nil
+  }
+
+  /// Returns true if a commit that waits for the provider says that it reverts one of some others.
+  private func isBeingReverted(_ earlier: [CommitID]) -> Bool {
+    reviews.wait != nil
+      && commits.contains {
+        $0.revision == nil && $0.errors == nil
+          && $0.claimedReverts.contains(where: earlier.contains)
+      }
+  }
+}
+
 extension RolloutSituation {
   /// Returns the override with which the rollout of a revision was started; nil if there was none.
   func reviewOverride(of revision: PendingRevision) -> CommitRecord.Override? {
