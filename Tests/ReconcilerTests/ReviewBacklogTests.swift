@@ -1,3 +1,4 @@
+import OrderedCollections
 import RecordModel
 import Synchronization
 import Testing
@@ -110,6 +111,16 @@ struct ReviewBacklogTests {
     try await branch.run()
     #expect(try await branch.run().refused == 1)
     #expect(branch.target.content == ["/api/a": "4"])
+  }
+
+  @Test func theAdviceCoversNoPushAfterTheResumption() async throws {
+    let branch = try await ReviewedBranch()
+    let backup = branch.target.state.withLock { $0 }
+    let old = try branch.push("a: 1")
+    try await branch.restore(backup)
+    let new = try branch.push("a: 666")
+    branch.source.change { $0.commits[new]?.time = 7201 }
+    #expect(try await message(of: branch).contains("--without-review \(old.text) "))
   }
 
   @Test(arguments: [true, false]) func anOutageIsNotAdvisedToBeBypassed(isRestore: Bool)

@@ -47,7 +47,7 @@ final class ReviewedBranch {
 
   let provider: ModelProvider = .init()
   let target: ModelTarget = .init()
-  private let source: SharedSource = .init()
+  let source: SharedSource = .init()
   var files: [String: String] = ["api.yaml": "list: [a, b]"]
   private var reconciler: SourceReconciler
 

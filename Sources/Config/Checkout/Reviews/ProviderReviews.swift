@@ -52,9 +52,9 @@ package actor ProviderReviews: ReviewSource {
       let client: ForgeClient = try await connect(account.team == nil ? .reviews : .teams)
       return .members(try await client.caching(in: responses).members(of: account))
     } catch let error as UnknownAccount {
-      return .unresolved(error.description)
+      return error.isDenied ? .denied(error.description) : .unresolved(error.description)
     } catch let error as OutgoingError where error.lacksPermission {
-      return .unresolved(error.description)
+      return .denied(error.description)
     }
   }
 

@@ -5,6 +5,8 @@ import OutboundHTTP
 /// A user or team that the Git provider doesn't know, or doesn't show to the token.
 package struct UnknownAccount: Error, CustomStringConvertible {
   package let description: String
+  /// True if the token lacks a permission, so that the name may well exist.
+  package var isDenied: Bool = false
 }
 
 /// Users, teams, and requests for their review.
@@ -47,7 +49,7 @@ extension ForgeClient {
     do {
       _ = try await exchange("GET", address.request("issues?type=pulls&limit=1", nil, token: token))
     } catch let refusal as ForgeRefusal where refusal.status == 403 && refusal.isDenial {
-      throw UnknownAccount(description: eventProblem(refusal))
+      throw UnknownAccount(description: eventProblem(refusal), isDenied: true)
     }
     return members
   }
@@ -136,6 +138,7 @@ extension ForgeClient {
     } catch let refusal as ForgeRefusal where refusal.isDenial && !refusal.isHTML {
       // An invalid token says nothing about a name.
       guard [403, 404].contains(refusal.status) else { throw refusal }
+      throw UnknownAccount(description: cause(ofMissing: account), isDenied: refusal.status == 403)
     }
     guard let found else { throw UnknownAccount(description: cause(ofMissing: account)) }
     return found.filter { $0.state ?? "active" == "active" }

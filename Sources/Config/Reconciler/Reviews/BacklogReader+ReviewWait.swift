@@ -39,8 +39,10 @@ extension BacklogReader {
     let start = backlog.baseline.files == nil ? 0 : lastValid.map { $0 + 1 } ?? 0
     let doubted = backlog.commits[start...].compactMap { commit in commit.doubt.map { (commit, $0) }
     }
-    backlog.reviews.wait = wait(
-      for: doubted, inCatchUp: backlog.baseline.mayHaveBeenLive(commitAt: start))
+    let old = backlog.commits.indices.prefix(while: backlog.baseline.mayHaveBeenLive).map {
+      backlog.commits[$0].id
+    }
+    backlog.reviews.wait = wait(for: doubted, catchingUpWith: Set(old))
     guard let schedule else { return }
     if reviews.role == .reconciler {
       inputs.reviews.provider?.inquiry.update { $0?.commits.formIntersection(waiting) }
@@ -63,13 +65,18 @@ extension BacklogReader {
     }
   }
 
-  private func wait(for doubted: [Doubted], inCatchUp: Bool) -> ReviewWait? {
+  private func wait(for doubted: [Doubted], catchingUpWith old: Set<CommitID>) -> ReviewWait? {
     let facts = inputs.reviews.provider?.facts
     if let (commit, doubt) = doubted.first(where: { lacksAnswer(about: $0.doubt) }) {
       return wait(forAnswerAbout: doubt.culprits.first ?? commit.id, after: facts?.failure?.message)
     }
     // The commit may have been live before, so older values must not take its place.
-    if inCatchUp, !doubted.isEmpty { return unconfirmed(doubted, inCatchUp: true) }
+    if case let lost = doubted.filter({ old.contains($0.commit.id) }), !lost.isEmpty {
+      guard let (commit, doubt) = lost.first(where: \.doubt.isMisconfigured) else {
+        return unconfirmed(lost, inCatchUp: true)
+      }
+      return .outage(doubt.culprits.first ?? commit.id, cause: doubt.problem ?? "")
+    }
     let undecided = doubted.filter { $0.commit.errors == nil }
     guard let (commit, doubt) = undecided.first else { return nil }
     guard let facts else { return unconfirmed(undecided, inCatchUp: false) }
@@ -91,24 +98,28 @@ extension BacklogReader {
   /// - Precondition: `doubted` is not empty.
   private func unconfirmed(_ doubted: [Doubted], inCatchUp: Bool) -> ReviewWait {
     let (commit, doubt) = doubted[0]
-    let start = "can't confirm the review of commit \((doubt.culprits.first ?? commit.id).short): "
+    let start = "can't confirm the review of commit \((doubt.culprits.first ?? commit.id).short)"
     guard inputs.options.isRepeated else {
       return .unconfirmed(
         start
-          + "'apply' doesn't ask the Git provider. To publish the branch anyway, repeat the command with --without-review REASON"
+          + ": 'apply' doesn't ask the Git provider. To publish the branch anyway, repeat the command with --without-review REASON"
       )
     }
     let cause =
       inputs.reviews.provider == nil
       ? CommitJudge.noProvider : doubt.problem ?? doubt.errors.first?.message ?? ""
-    guard inCatchUp else { return .unconfirmed(start + cause) }
+    guard inCatchUp else { return .unconfirmed("\(start): \(cause)") }
     // One decision ends all of these doubts, and covers no commit after the last one that lacks a review.
     let culprits = Set(
       doubted.flatMap { $0.doubt.culprits.isEmpty ? [$0.commit.id] : $0.doubt.culprits })
-    let last = doubted.map(\.commit.id).last(where: culprits.contains) ?? commit.id
+    let unreviewed = doubted.map(\.commit.id).filter(culprits.contains)
+    let last = unreviewed.last ?? commit.id
+    let others =
+      unreviewed.count < 2
+      ? "" : ", nor those of \(shortList(of: unreviewed.dropFirst().map(\.short)))"
     let source = inputs.options.name ?? "NAME"
     return .unconfirmed(
-      start + cause + ". If the commits up to \(last.short) may go live, run "
+      "\(start)\(others): \(cause). If the commits up to \(last.short) may go live, run "
         + "'configsync resume --source \(source) --without-review \(last.text) --reason TEXT'")
   }
 }

@@ -14,6 +14,8 @@ struct ReviewDoubt: Sendable {
   var outdatedNames: Set<Account> = []
   /// The reason why an approval can be neither confirmed nor ruled out; nil if there is none.
   var problem: String?
+  /// True if the problem lies with the token or the provider, and so can be fixed.
+  var isMisconfigured: Bool = false
 
   func isAnswered(by facts: ReviewFacts) -> Bool {
     outdatedNames.isEmpty && commits.allSatisfy { facts.pullRequests[$0] != nil }
@@ -73,7 +75,7 @@ struct ReviewCheck {
       var cause: String = "the Git provider has not answered"
       switch facts.names[name]?.value {
       case .members: continue
-      case .unresolved(let text): cause = text
+      case .unresolved(let text), .denied(let text): cause = text
       case nil: found.outdatedNames.insert(name)
       }
       found.names.insert(name)
@@ -112,7 +114,7 @@ struct ReviewCheck {
     noting doubt: inout ReviewDoubt
   ) -> Bool {
     if let problem: String = request?.problem {
-      doubt.problem = problem
+      (doubt.problem, doubt.isMisconfigured) = (problem, true)
       return false
     }
     guard !approvers.isEmpty else { return false }
@@ -130,7 +132,8 @@ struct ReviewCheck {
         doubt.outdatedNames.insert(owner)
         continue
       }
-      if case .unresolved(let cause) = answer.value { doubt.problem = "\(owner): \(cause)" }
+      if let cause = answer.value.problem { doubt.problem = "\(owner): \(cause)" }
+      if case .denied = answer.value { doubt.isMisconfigured = true }
     }
     return false
   }

@@ -55,7 +55,7 @@ package struct ReviewFacts: Sendable {
   /// The live names that don't resolve, each with the cause, sorted.
   package var unresolvedNames: [String] {
     liveNames.sorted().compactMap { name in
-      if case .unresolved(let cause)? = names[name]?.value { "\(name): \(cause)" } else { nil }
+      names[name]?.value.problem.map { "\(name): \($0)" }
     }
   }
 

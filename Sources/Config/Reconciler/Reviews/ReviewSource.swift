@@ -16,8 +16,17 @@ package protocol ReviewSource: Sendable {
 package enum Membership: Hashable, Sendable {
   /// The members of a team. A user is its own only member.
   case members(Set<Account>)
-  /// The provider doesn't know the name, or won't tell. The text names the cause.
+  /// The provider doesn't know the name. The text names the cause.
   case unresolved(String)
+  /// The token may not ask. The text names the cause.
+  case denied(String)
+
+  var problem: String? {
+    switch self {
+    case .members: nil
+    case .unresolved(let cause), .denied(let cause): cause
+    }
+  }
 }
 
 /// An approval that holds for the change of a pull request.
