@@ -239,3 +239,26 @@ review "$number" cy approve
 eventually has_status "$branch" '1 key; @cy approved, but has no write access'
 is_refused /db/pool
 set_access cy write
+
+echo 'the merges of an outage are decided together, so that an overwritten value never goes live'
+count=$(configsync history /api/pool -o json | jq length)
+catch_up && start_request && review "$number" ada approve
+set_outage 1
+merge_request "$number" bob squash
+catch_up && start_request && review "$number" ada approve && merge_request "$number" bob squash
+eventually says 1 'waits until the Git provider confirms its review' configsync status
+says 1 '' configsync sync
+set_outage 0
+eventually has /api/pool "$value"
+same "$(configsync history /api/pool -o json | jq length)" $((count + 1))
+
+echo 'a rebuild waits for a decision about the reviews that it cannot confirm'
+catch_up && edit api && push main
+stop run
+configsync source remove default --reason Rebuild --yes >/dev/null
+start_reconciler
+eventually says 1 "resume --source default --without-review $(git rev-parse main)" configsync status
+says 1 '' configsync get /api/pool
+says 0 'are not checked' configsync resume --source default --without-review main --reason Checked
+eventually has /api/pool "$value"
+says 0 'resume --without-review' configsync log
