@@ -23,6 +23,22 @@ import Testing
     #expect(outcome.failure == (isLive ? .refused : nil))
   }
 
+  @Test(arguments: [true, false]) func anotherSourceThatKeepsTheValuesFailsARollback(hasThem: Bool)
+    async throws
+  {
+    let deployment = try await Deployment(.twoSources)
+    func suspend() async throws {
+      try await SourceOperator(deployment.production.store, clock: .system).setSuspended(
+        true, of: "staging", by: "ola", reason: "incident")
+    }
+    if !hasThem { try await suspend() }
+    let harmful = try await deployment.ship(["production/db", "staging/db"], "harmful")
+    if hasThem { try await suspend() }
+    let outcome = try await deployment.rollBack(
+      RollbackRequest(.undo(.name(harmful.text))), waiting: .none)
+    #expect(outcome.failure == (hasThem ? .refused : nil), "\(outcome.message)")
+  }
+
   @Test func aRestoredStoreConfirmsNoRollback() async throws {
     let deployment = try await Deployment(.oneSource)
     let backup = deployment.production.store.revision

@@ -15,6 +15,15 @@ extension RollbackDelivery {
     var commit: CommitID = decision.commit
     var outcome: DeliveryOutcome = try await outcomeInOwnSource(
       of: decision, as: &commit, after: handover)
+    if delivery.waiting != .untilLive, outcome.failure == nil, handover.isPushed,
+      handover.pullRequest == nil,
+      let peer = heldUpPeer(of: decision)
+    {
+      let cause = peer.status.mode == .suspended ? "is suspended" : "has lost its reconciler"
+      return DeliveryOutcome(
+        "not live everywhere: source \(peer.label) \(cause), and keeps the undone values",
+        failure: .refused)
+    }
     guard outcome.isLive else { return outcome }
     if delivery.waiting == .untilLive {
       outcome = try await self.outcome(inOtherSourcesOf: decision, as: commit, given: outcome)
@@ -80,6 +89,20 @@ extension RollbackDelivery {
     }
     return !decision.preview.changesNothing
       && (source.mode == .suspended || source.hasLostReconciler)
+  }
+
+  /// Returns another source that has the undone values, and keeps them until an operator acts.
+  private func heldUpPeer(of decision: Decision) -> ReachedSource? {
+    let undone = (try? repository.facts(of: decision.commit))?.claimedReverts ?? []
+    return coverage(of: decision).awaited.first { peer in
+      guard peer.id != reach.chosen?.id,
+        peer.status.mode == .suspended || peer.status.hasLostReconciler,
+        let head = peer.status.head?.commit,
+        (try? repository.isAncestor(decision.commit, of: head)) != true
+      else { return false }
+      return undone.isEmpty
+        || undone.contains { (try? repository.isAncestor($0, of: head)) != false }
+    }
   }
 
   /// Returns the live files if the rollback leaves them as they are, because it only undoes commits that are not live.
