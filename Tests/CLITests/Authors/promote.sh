@@ -55,6 +55,10 @@ rollout /staging/api/ --at-least 1
 configsync set staging/api/pool 777 >/dev/null && git commit -qam 'Still too many' && sync_up
 says 1 rejected rollout /staging/api/
 says 1 'was rejected by picky-1' configsync promote HEAD --to production
+git remote set-head origin main && git switch -qc squashed HEAD~
+configsync set staging/api/pool 777 >/dev/null && git commit -qam 'Before the squash'
+says 1 'was rejected by picky-1' configsync promote HEAD --to production
+git switch -q main
 stop picky
 says 1 'was rejected by picky-1' configsync set production/api/pool --from staging/api/pool
 same "$(configsync promote HEAD --to production -o json 2>/dev/null | jq -c '[.pushed, .live]' || true)" '[false,false]'

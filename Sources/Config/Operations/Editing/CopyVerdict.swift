@@ -106,7 +106,7 @@ extension Delivery {
     of edit: KeyEdit, in files: SourceTree, at tip: CommitID?, of repository: GitRepository,
     cache: CompileCache
   ) async throws {
-    let writers = try await repository.writers(
+    let writers = try await repository.mergedWriters(
       of: edit.copiedKeys, in: files, at: tip, cache: cache)
     guard !writers.isEmpty else { return }
     let ask:

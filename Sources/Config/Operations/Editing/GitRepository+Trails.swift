@@ -43,6 +43,22 @@ extension GitRepository {
       + (trail.keys.isEmpty ? [] : [ValueWriter(commit: later, keys: trail.keys, keptThrough: tip)])
   }
 
+  /// Does the same, but prefers the default branch's commit for a value that it has too, as after a squash.
+  func mergedWriters(
+    of keys: [ConfigPath], in files: SourceTree, at tip: CommitID?, cache: CompileCache
+  )
+    async throws -> [ValueWriter]
+  {
+    guard !keys.isEmpty, let tip,
+      let merged = defaultBranch.flatMap({ try? resolve("refs/remotes/origin/" + $0) }),
+      (try? isAncestor(merged, of: tip)) == false, let mergedFiles = try? tree(of: merged),
+      var trail = DefinitionTrail(of: keys, in: files, cache: cache)
+    else { return try await writers(of: keys, in: files, at: tip, cache: cache) }
+    let own = trail.step(to: mergedFiles)
+    return try await writers(of: own, in: files, at: tip, cache: cache)
+      + writers(of: keys.filter { !own.contains($0) }, in: files, at: merged, cache: cache)
+  }
+
   /// Visits a commit and those of its first parents that change the source's directory, until `visit` returns false.
   func walk(from tip: CommitID?, visit: (CommitID, SourceTree) -> Bool) async throws {
     let history = DirectoryHistory(of: self)

@@ -74,7 +74,8 @@ extension SourceReport {
     }
     if position == nil, lastPoll ?? "" > start {
       let branch: String? = status.branch == "HEAD" ? clone?.defaultBranch : status.branch
-      return state + ". Check that the commit is pushed to \(branch ?? "its branch")"
+      return state
+        + ". Check that the commit is pushed to \(branch ?? "its branch"); a squash or a rebase gives it another ID"
     }
     return state
       + ", and waits for its next poll; 'configsync sync --source \(status.name)' polls at once"
