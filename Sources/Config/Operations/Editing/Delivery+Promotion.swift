@@ -15,10 +15,7 @@ extension Delivery {
   {
     try await withClone { repository in
       let (ids, start) = try repository.firstParents(namedBy: name)
-      let current =
-        repository.isBare
-        ? try repository.tree(of: repository.resolve())
-        : try await JudgedTree.workingTree(of: repository)
+      let current = try await repository.currentFiles()
       try await repository.fill(ids)
       let commits = try Promotion.Commits(
         through: repository.facts(of: ids[ids.count - 1]), after: start,
@@ -40,14 +37,16 @@ extension Delivery {
     try await withClone { repository in
       let tip = conflicts.promotion.commit.commit
       var open = conflicts.rows
+      let current = try await repository.currentFiles()
       guard
         var trail = DefinitionTrail(
-          of: open.map(\.origin), in: try repository.tree(of: tip), cache: cache)
+          of: open.map(\.origin), in: try repository.tree(of: tip).adopted(like: current),
+          cache: cache)
       else { return nil }
       var start: CommitID?
       var count = 0
       try await repository.walk(from: tip) { commit, tree in
-        _ = trail.step(to: tree)
+        _ = trail.step(to: tree.adopted(like: current))
         open.removeAll { $0.isBehind(at: trail) }
         if open.isEmpty { start = commit }
         count += 1
@@ -68,6 +67,11 @@ extension Delivery {
 }
 
 extension GitRepository {
+  /// Returns the files whose settings stand in for those that commits from before the adoption lack.
+  fileprivate func currentFiles() async throws -> SourceTree {
+    isBare ? try tree(of: resolve()) : try await JudgedTree.workingTree(of: self)
+  }
+
   /// Returns the commits of a name, oldest first and after the one that precedes them. For a range, it also returns that one.
   fileprivate func firstParents(namedBy name: String) throws -> (
     commits: [CommitID], start: CommitID?
