@@ -51,6 +51,14 @@ extension RecordReader {
     guard let revision = outcome.liveRevision else {
       return SourceVerdict(outcome, rejection: rejection)
     }
+    // Of a merge that `git pull` has made of a revert, only the revert's own changes go first.
+    if status.liveFiles?.reverts.contains(commit) == true,
+      !keys.allSatisfy({
+        evidence.entry?.changedKeys.match(KeySpan(key: Array($0.text.utf8))) == .yes
+      })
+    {
+      return .notYet("went first as a rollback, and the commits that it merges still wait")
+    }
     let objection = try await objection(
       to: evidence.entry?.revision ?? revision, of: status.name, about: keys,
       among: instances.reading(keys),
