@@ -93,16 +93,23 @@ extension RollbackDelivery {
 
   /// Returns another source that has the undone values, and keeps them until an operator acts.
   private func heldUpPeer(of decision: Decision) -> ReachedSource? {
-    let undone = (try? repository.facts(of: decision.commit))?.claimedReverts ?? []
-    return coverage(of: decision).awaited.first { peer in
+    coverage(of: decision).awaited.first { peer in
       guard peer.id != reach.chosen?.id,
         peer.status.mode == .suspended || peer.status.hasLostReconciler,
-        let head = peer.status.head?.commit,
-        (try? repository.isAncestor(decision.commit, of: head)) != true
+        let head = peer.status.head?.commit
       else { return false }
-      return undone.isEmpty
-        || undone.contains { (try? repository.isAncestor($0, of: head)) != false }
+      return (try? repository.isAncestor(decision.commit, of: head)) != true
+        && !lacksUndoneCommits(peer, of: decision)
     }
+  }
+
+  /// Returns true if Git shows that the commits which a rollback undoes have yet to reach the services of a source.
+  private func lacksUndoneCommits(_ peer: ReachedSource, of decision: Decision) -> Bool {
+    guard peer.status.restore == nil, peer.status.rollout == nil, let files = peer.status.liveFiles,
+      !files.isAhead,
+      let undone = try? repository.facts(of: decision.commit).claimedReverts, !undone.isEmpty
+    else { return false }
+    return undone.allSatisfy { (try? repository.isAncestor($0, of: files.commit)) == false }
   }
 
   /// Returns the live files if the rollback leaves them as they are, because it only undoes commits that are not live.
@@ -166,8 +173,13 @@ extension RollbackDelivery {
     inOtherSourcesOf decision: Decision, as commit: CommitID, given own: DeliveryOutcome
   ) async throws -> DeliveryOutcome {
     let coverage: ChangeCoverage = coverage(of: decision)
-    let peers: [ReachedSource] = coverage.awaited.filter { $0.id != reach.chosen?.id }
-    var confirming: [ReachedSource] = [reach.chosen].compactMap(\.self)
+    // A freeze or a suspension has kept the undone values out of these sources, and holds the rollback with them.
+    let spared = coverage.awaited.filter {
+      $0.id != reach.chosen?.id && [.frozen, .suspended].contains($0.status.state?.kind)
+        && lacksUndoneCommits($0, of: decision)
+    }
+    var confirming: [ReachedSource] = [reach.chosen].compactMap(\.self) + spared
+    let peers = coverage.awaited.filter { peer in !confirming.contains { $0.id == peer.id } }
     // Waiting for a source without a reconciler is in vain, but it may have the commit already.
     for isManual in [true, false] {
       let sources: [ReachedSource] = peers.filter { ($0.status.reconciler == nil) == isManual }
